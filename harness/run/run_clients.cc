@@ -16,6 +16,19 @@
 namespace causalcheck {
 namespace {
 
+/// Whether `script` can make a store so large that a correct call outlasts its timeout.
+bool is_heavy(const CallScript& script) {
+  constexpr std::size_t kLightSizeMax = 500;  // in calls, and in items of their lists
+  std::size_t size = calls_in_bursts(script);
+  for (const ScriptEntry& entry : script) {
+    ++size;
+    for (const Datum& argument : entry.invocation.arguments.items()) {
+      if (argument.is_list()) size += argument.items().size();
+    }
+  }
+  return size > kLightSizeMax;
+}
+
 /// The failure of a table whose code has raised `bug` in a cascade.
 StoreFailure failure_by(const Error& bug) {
   return {StoreFailure::Kind::kCrash,
@@ -149,10 +162,8 @@ bool Runner::Parts::record_store_failure(const Plan& plan) {
        model::may_fault_explain_end(bare_history(), folder_ != nullptr))) {
     failure.reset();
   }
-  // Without a fault, a table that outlasts the timeout leaves the run without a verdict.
-  if (failure && failure->may_be_slow && info_.api_options && bare_history().faults.empty()) {
+  if (failure && failure->may_be_slow && bare_history().faults.empty() && is_heavy(plan.script))
     failure.reset();
-  }
   if (!failure && !plan.faults.empty() && !offer_.network) failure = faults_->failure();
   // An interrupt ends the wait for a node that may only be slow.
   if (cluster_ != nullptr && process_is_interrupted) return false;

@@ -178,12 +178,13 @@ serve(make, folder=True)
         self.assertGreater(len(writes), 1)
         self.assertLessEqual(set(writes), {("new", "synced"), ("new", "removed")})
 
-    def test_a_call_that_may_only_be_slow_is_no_violation(self):
+    def test_only_a_large_store_may_be_slow(self):
         self.write("slow.py", "import time\nfrom causalcheck.api import serve\n"
-                              "serve(lambda env: {'put': lambda *_: time.sleep(60), 'get': {}.get}, folder=True)")
-        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": "exec:python3 slow.py",
-                                            "script": [{"invoke": "put", "args": ["a", "v1"]}]}))
-        self.assertIn("did not return", self.sh("causalcheck replay plan.json --call-timeout 1s --times 1", 2))
+                              "serve(lambda env: {'put': lambda key, _: key == 'a' and time.sleep(60), 'get': {}.get}, folder=True)")
+        for keys, code in (600, 2), (6, 1):
+            script = [{"invoke": "put", "args": [key, "v1"]} for key in [*map(str, range(keys)), "a"]]
+            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": "exec:python3 slow.py", "script": script}))
+            self.assertIn("hung and was killed", self.sh("causalcheck replay plan.json --call-timeout 1s --times 1", code))
 
     def test_writes_and_maintenance_meet_a_damaged_file(self):
         flags = "--faults corruption --seed 1 --shard 1/2 --events 12 --runs"  # no seeds with images, which are only read

@@ -106,6 +106,8 @@ CONTRACTS = [
         "cursors": "snapshot", "atomic": ["put"], "durability": "write", "isolated": True, "updates_keep_ttl": False,
         "consistency": "linearizable", "scope": "all", "watch": ["ordered"]}),
     Row("siblings", "breaks", LOST, modes=MEMORY, contract={"siblings": True}),
+    Row("concurrent_close", "breaks", LOST, modes=MEMORY, contract={"concurrent_close": True}),
+    Row("stable_results", "breaks", LOST, modes=MEMORY, contract={"stable_results": True}),
     Row("stores_null", "breaks", LOST, modes=MEMORY, contract={"stores_null": False}),
 ]
 

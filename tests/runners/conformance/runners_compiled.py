@@ -14,5 +14,6 @@ RUNNERS = [
     Runner("cargo", "store.rs", lambda: shutil.which("cargo"),
            lambda _: shlex.join(["env", "-u", "RUST_BACKTRACE", built("tests/runners/conformance/rust", tests=True),
                                  "--nocapture", "--test-threads=2", "--exact", "store"]),
-           LACKS | {"soft-assertion": "every assertion panics", "skip": "a running test cannot be skipped"}),
+           LACKS | {"soft-assertion": "every assertion panics", "skip": "a running test cannot be skipped",
+                    "stable_results": "the caller owns each result"}),
 ]
