@@ -16,15 +16,16 @@
 namespace causalcheck {
 namespace {
 
-/// Whether `script` can make a store so large that a correct call outlasts its timeout.
-bool is_heavy(const CallScript& script) {
+/// Whether the calls up to a hang have made so much work that a correct store may still be at it.
+bool is_heavy(const Plan& plan, const History& history) {
   constexpr std::size_t kLightSizeMax = 500;  // in calls, and in items of their lists
-  std::size_t size = calls_in_bursts(script);
-  for (const ScriptEntry& entry : script) {
+  std::size_t size = calls_in_bursts(plan.script);
+  for (const ApiCall& call : history.api_calls) {
     ++size;
-    for (const Datum& argument : entry.invocation.arguments.items()) {
+    for (const Datum& argument : call.invocation.arguments.items()) {
       if (argument.is_list()) size += argument.items().size();
     }
+    if (model::has_hung(call)) break;
   }
   return size > kLightSizeMax;
 }
@@ -162,8 +163,10 @@ bool Runner::Parts::record_store_failure(const Plan& plan) {
        model::may_fault_explain_end(bare_history(), folder_ != nullptr))) {
     failure.reset();
   }
-  if (failure && failure->may_be_slow && bare_history().faults.empty() && is_heavy(plan.script))
+  if (failure && failure->may_be_slow && bare_history().faults.empty() &&
+      is_heavy(plan, bare_history())) {
     failure.reset();
+  }
   if (!failure && !plan.faults.empty() && !offer_.network) failure = faults_->failure();
   // An interrupt ends the wait for a node that may only be slow.
   if (cluster_ != nullptr && process_is_interrupted) return false;
