@@ -29,6 +29,32 @@ def make(env):
 api.serve(make)
 """
 
+# The same behind buffers, which reach the files at `close` or `sync`.
+BUFFERED = STORE.replace("api.serve(make)", """
+def buffered():
+    waiting = {}
+    def flush():
+        for key, value in waiting.items(): delete(key) if value is None else put(key, value)
+        waiting.clear()
+    return {"put": waiting.__setitem__, "get": lambda key: waiting.get(key, get(key)), "delete": lambda key: waiting.update({key: None})}, flush
+def connect(_):
+    verbs, flush = buffered()
+    return {**verbs, "close": flush}
+one, flush = buffered()
+api.serve(lambda env: {**one, "sync": flush, "contract": {"durability": "sync", "evicts": False}} if how == "sync" else
+          {**one, "connect": connect, "contract": {"consistency": "eventual", "evicts": False}})
+""")
+
+# The second choice opens a store that has the user's row, and no verb lists it.
+DRAWN = STORE.replace("api.serve(make)", """
+def drawn(env):
+    rows = {}
+    if env.draw("where", ["memory", "files"]) == "memory":
+        return {"put": rows.__setitem__, "get": rows.get, "delete": lambda key: rows.pop(key, None), "clear": rows.clear}
+    return {**make(env), "clear": lambda: [os.remove("rows/" + name) for name in os.listdir("rows")]}
+api.serve(drawn)
+""")
+
 
 class Leftovers(ProgramTest):
     def setUp(self):
@@ -53,6 +79,19 @@ class Leftovers(ProgramTest):
     def test_a_transaction_can_delete_them(self):
         self.fuzz("transact")
         self.assertEqual(self.rows(), [])
+
+    def test_a_buffer_brings_no_key_back(self):
+        self.write("store.py", BUFFERED)
+        for how in "connect", "sync":
+            with self.subTest(how):
+                self.fuzz(how, "--vary none")
+                self.assertEqual(self.rows(), [])
+
+    def test_each_choice_is_probed_for_shared_data(self):
+        self.write("store.py", DRAWN)
+        self.write("rows/" + b"mine".hex(), "1")
+        self.assertIn("share their data", self.fuzz("plain", "--vary none --disposable"))
+        self.assertEqual(self.rows(), ["mine"])
 
     def test_a_passing_refusal_is_no_limit(self):
         said = self.fuzz("busy-puts", "--vary keys,values")

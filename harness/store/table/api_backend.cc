@@ -30,7 +30,7 @@ bool are_stores_apart(const MakeApiTable& make, const TableOffer& offer, bool is
   if (has_numbers && !is_declared) return true;  // no number is safe to write
   const auto now = std::chrono::steady_clock::now().time_since_epoch().count();
   const Datum key =
-      has_numbers ? Datum::of_number(914'237'061) : Datum("causalcheck" + std::to_string(now));
+      has_numbers ? Datum::of_number(kProbeNumber) : Datum("causalcheck" + std::to_string(now));
   const Datum value = plain_value(offer.contract.values, 1);
   const Invocation get{ApiVerb::kGet, {}, Datum::of_list({key})};
   OpenApiStore one(make, {});

@@ -17,7 +17,8 @@ constexpr int kTriesOfARemoval = 6;
 /// time. Returns the keys that it has refused every time. Errors: of `send`.
 Result<std::vector<std::pair<Datum, Datum>>> remove_each(std::vector<std::pair<Datum, Datum>> keys,
                                                          const StoreAccess& store,
-                                                         const SendCalls& send) {
+                                                         const SendCalls& send,
+                                                         std::uint32_t client) {
   for (int tries = 0; tries < kTriesOfARemoval && !keys.empty(); ++tries) {
     std::vector<Invocation> calls;
     for (const auto& [space, key] : keys) {
@@ -25,7 +26,7 @@ Result<std::vector<std::pair<Datum, Datum>>> remove_each(std::vector<std::pair<D
       if (!call) return std::vector<std::pair<Datum, Datum>>();
       calls.emplace_back(*std::move(call)).on = space;
     }
-    const Result<std::vector<ApiCall>> made = send_all(calls, send);
+    const Result<std::vector<ApiCall>> made = send_all(calls, send, client);
     if (made.has_error()) return made.error();
     std::vector<std::pair<Datum, Datum>> refused;
     for (std::size_t i = 0; i < keys.size(); ++i) {
@@ -72,8 +73,8 @@ bool may_show_writes_late(const TableOffer& offer) {
          (offer.connects || !level.is_null() || offer.contract.lag_ms > 0);
 }
 
-void Leftovers::note_call(const Invocation& sent, const TableOffer& offer,
-                          const std::string& prefix) {
+void Leftovers::note_call(const ApiCall& call, const TableOffer& offer, const std::string& prefix) {
+  const Invocation& sent = call.invocation;
   const ApiVerbRow& row = row_of(sent.verb);
   if (sent.verb == ApiVerb::kBegin) transaction_ = Datum::of_number(sent.handle);
   if (ends_transaction(sent.verb)) transaction_ = {};
@@ -86,8 +87,10 @@ void Leftovers::note_call(const Invocation& sent, const TableOffer& offer,
   has_queue_ = has_queue_ || row.reach == ApiReach::kQueue;
   const Datum space = sent.on.is_text() ? sent.on : Datum();
   spaces_.insert(space);
+  // A write that is still on its way could arrive after the delete of another connection.
+  const std::uint32_t client = offer.connects && may_show_writes_late(offer) ? call.client : 0;
   static_cast<void>(with_all_keys(sent, offer, [&](const Datum& key) {
-    if (key.text().starts_with(prefix)) keys_.emplace(space, key);
+    if (key.text().starts_with(prefix)) keys_[client].emplace(space, key);
     return key;
   }));
 }
@@ -108,9 +111,16 @@ Result<void> Leftovers::remove(const StoreAccess& store, const SendCalls& send) 
   };
   if (!noted.transaction_.is_null()) add_in(noted.transaction_, Invocation{ApiVerb::kRollback});
   if (const auto ended = send_all(std::exchange(calls, {}), send); !ended) return ended.error();
-  const auto refused = remove_each({noted.keys_.begin(), noted.keys_.end()}, store, send);
-  if (refused.has_error()) return refused.error();
-  if (!store.is_owned) return expect_no_values(*refused, store, send);
+  std::vector<std::pair<Datum, Datum>> all_refused;
+  for (const auto& [client, keys] : noted.keys_) {
+    const auto refused = remove_each({keys.begin(), keys.end()}, store, send, client);
+    if (refused.has_error()) return refused.error();
+    all_refused.insert(all_refused.end(), refused->begin(), refused->end());
+    const std::optional<Invocation> sync = store.call_of(ApiVerb::kSync);
+    if (!sync || store.is_owned) continue;
+    if (const auto synced = send_all({*sync}, send, client); !synced) return synced.error();
+  }
+  if (!store.is_owned) return expect_no_values(all_refused, store, send);
   for (const Datum& message : noted.messages_) add_in(message, Invocation{ApiVerb::kAck});
   for (const Datum& space : noted.spaces_) {
     if (!store.removal_of("")) add_in(space, store.call_of(ApiVerb::kClear));

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -16,8 +18,8 @@ namespace causalcheck {
 /// What runs have written to a store that outlives them, and its removal through the store's verbs.
 class Leftovers {
  public:
-  /// `sent` is a call as the store gets it. Only keys with `prefix` are the run's.
-  void note_call(const Invocation& sent, const TableOffer& offer, const std::string& prefix);
+  /// `call` is as the store gets it. Only keys with `prefix` are the run's.
+  void note_call(const ApiCall& call, const TableOffer& offer, const std::string& prefix);
   /// A write has no answer, so it may take effect after the removal.
   void note_unanswered_write() { has_open_write_ = true; }
   /// A library has written keys of its own, and has removed them if it could.
@@ -32,10 +34,11 @@ class Leftovers {
   [[nodiscard]] Result<void> remove(const StoreAccess& store, const SendCalls& send);
 
  private:
-  std::set<std::pair<Datum, Datum>> keys_{};  // each behind its namespace
-  std::set<Datum> spaces_{};                  // that were written to
-  std::set<Datum> messages_{};                // the handles of those that may await an ack
-  Datum transaction_{};                       // the handle of the open one
+  /// By the client that removes them, and each behind its namespace.
+  std::map<std::uint32_t, std::set<std::pair<Datum, Datum>>> keys_{};
+  std::set<Datum> spaces_{};    // that were written to
+  std::set<Datum> messages_{};  // the handles of those that may await an ack
+  Datum transaction_{};         // the handle of the open one
   bool has_queue_ = false;
   bool has_open_write_ = false;
   bool has_hidden_state_ = false;  // that no verb removes: a moved clock, or that of an operation

@@ -132,6 +132,11 @@ std::map<std::string, std::string> StoreAccess::other_gaps() const {
   }
   if (!removal_of("")) {
     gaps["removal of the test's keys"] = "the table has no delete, so they stay in the store";
+  } else if (offer.is_in_folder) {
+    gaps["removal of the test's keys"] =
+        "the store has data outside its folder, and some may stay there";
+  } else if (std::ranges::any_of(offer.operations.members(), takes_key)) {
+    gaps["removal of the data of operations"] = "what delete does not reach stays in the store";
   }
   return gaps;
 }

@@ -48,6 +48,7 @@ Result<void> StoreGuard::open_store(const RunInfo& run, const Open& open, const 
     const std::string first = is_in_folder_ ? prefix_ : run.id + 'm';
     if (const Result<void> opened = open_with(open, first); !opened) return opened;
     if (const Result<void> probed = probe(run, send); !probed) return probed;
+    if (const Result<void> probed = probe_sharing(run, open, send); !probed) return probed;
     decide(run);
     // A second store in the same folder would not be a new one.
     is_open = is_in_folder_ && prefix_ == first && !access_.offer.connects;
@@ -121,6 +122,39 @@ Result<void> StoreGuard::probe(const RunInfo& run, const SendCalls& send) {
                                                                            : Result<void>();
 }
 
+// The adapter has compared two stores only with the default options. Another choice may open a
+// file or a server that outlives its store.
+Result<void> StoreGuard::probe_sharing(const RunInfo& run, const Open& open,
+                                       const SendCalls& send) {
+  const bool has_choices =
+      run.api_options &&
+      std::ranges::any_of(*run.api_options, [](const auto& option) { return option.second != 0; });
+  if (!has_choices || !is_declared_ || !is_apart() || is_in_folder_ || is_ours_ ||
+      known_->probes > 1 || known_->has_probe_failed || !known_->foreign.sign.empty()) {
+    return {};
+  }
+  const ContractTerms& contract = access_.offer.contract;
+  const std::string prefix = run.id + 'm';
+  const Datum key = contract.has_number_keys ? Datum::of_number(kProbeNumber) : Datum(prefix + 'a');
+  const Datum value = plain_value(contract.values, 1);
+  const std::optional<Invocation> put = access_.call_of(ApiVerb::kPut, {key, value});
+  const std::optional<Invocation> get = access_.call_of(ApiVerb::kGet, {key});
+  if (!put || !get) return {};
+
+  Result<std::vector<ApiCall>> made = send_all({*put}, send);
+  if (made.has_value()) {
+    if (const Result<void> opened = open_with(open, prefix); !opened) return opened;
+    made = send_all({*get}, send);
+  }
+  known_->shares_data = made.has_value() && made->front().reply.result == value;
+  if (const auto removal = access_.removal_of(key); removal && known_->shares_data) {
+    made = send_all({*removal}, send);
+  }
+  // The runs make the same calls, and report their errors.
+  return made.has_error() && made.error().code != ErrorCode::kRejected ? Result<void>(made.error())
+                                                                       : Result<void>();
+}
+
 Result<void> StoreGuard::look_after_removal(const RunInfo& run, const SendCalls& send) {
   using Milliseconds = std::chrono::duration<double, std::milli>;
   constexpr double kLagMsLeast = 1000;
@@ -159,7 +193,7 @@ Result<void> StoreGuard::look(const RunInfo& run, const SendCalls& send) {
 std::string StoreGuard::objection() const {
   const ForeignData& foreign = known_->foreign;
   if (is_ours_) return "";
-  if (!is_reused_) return is_apart_ ? foreign.sign : kShareData;
+  if (!is_reused_) return is_apart() ? foreign.sign : kShareData;
   if (known_->probes == 0 || !foreign.sign.empty()) return foreign.sign;
   const auto is_covered = [&](const Invocation& method) {
     const ApiVerbRow& row = row_of(method.verb);
@@ -177,8 +211,8 @@ void StoreGuard::decide(const RunInfo& run) {
   const bool is_presumed = !run.calls_of_older_plan.empty() && !known_->has_probe_failed;
   const std::string why_not = objection();
   access_.is_owned = (is_declared_ || is_presumed) && why_not.empty();
-  access_.is_alone = (is_apart_ || access_.is_owned) && !foreign.is_certain;
-  access_.is_crowded = foreign.is_large || (!is_apart_ && known_->has_probe_failed);
+  access_.is_alone = (is_apart() || access_.is_owned) && !foreign.is_certain;
+  access_.is_crowded = foreign.is_large || (!is_apart() && known_->has_probe_failed);
   access_.veto = is_declared_ ? why_not : "";
   const bool meets_late_writes = is_reused_ && !access_.offer.contract.has_number_keys &&
                                  (is_ours_ || may_show_writes_late(access_.offer));
@@ -214,8 +248,7 @@ Result<std::size_t> StoreGuard::make_calls(std::span<ApiCall> calls, const SendC
   std::unique_lock lock(mutex_);
   for (const ApiCall& call : calls) secrets_.note_arguments(call.invocation);
   if (known_ != nullptr && (!access_.is_owned || may_be_reused())) {
-    for (const ApiCall& call : sent)
-      known_->left.note_call(call.invocation, access_.offer, prefix_);
+    for (const ApiCall& call : sent) known_->left.note_call(call, access_.offer, prefix_);
   }
   lock.unlock();
   Result<std::size_t> made = send_or_drain(sent, access_.offer, send);

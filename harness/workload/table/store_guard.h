@@ -17,6 +17,9 @@
 
 namespace causalcheck {
 
+/// The key with which a probe compares two stores whose keys are numbers.
+inline constexpr double kProbeNumber = 914'237'061;
+
 /// Stands between the scripts and the stores of one adapter, in every language and command.
 ///
 /// A store is owned only if it was declared disposable. A probe can veto that, and never grant it.
@@ -83,15 +86,19 @@ class StoreGuard {
     bool has_probe_failed = false;
     ForeignData foreign{};
     Leftovers left{};
-    bool was_empty = false;  // at some probe
+    bool was_empty = false;    // at some probe
+    bool shares_data = false;  // although the stores with default options do not
   };
 
   [[nodiscard]] bool needs_probe(const RunInfo& run);
   [[nodiscard]] Result<void> probe(const RunInfo& run, const SendCalls& send);
+  [[nodiscard]] Result<void> probe_sharing(const RunInfo& run, const Open& open,
+                                           const SendCalls& send);
   [[nodiscard]] Result<void> look(const RunInfo& run, const SendCalls& send);
   [[nodiscard]] Result<void> look_after_removal(const RunInfo& run, const SendCalls& send);
   [[nodiscard]] std::string objection() const;
   [[nodiscard]] bool may_be_reused() const;
+  [[nodiscard]] bool is_apart() const { return is_apart_ && !known_->shares_data; }
   void decide(const RunInfo& run);
   [[nodiscard]] Result<void> open_with(const Open& open, const std::string& prefix);
   void keep_own_part(ApiCall& call);
