@@ -19,6 +19,10 @@ bool has_excuse(const ApiCall& call, const History& history, const Contract& con
   if (is_on_network(history) && call.reply.facts &&
       class_of_error(*call.reply.facts) == ErrorClass::kMistake)
     return false;
+  // A node checks its invariant without the network.
+  if (is_on_network(history) && call.invocation.verb == ApiVerb::kInvariant &&
+      call.reply.status == ApiReply::Status::kThrew)
+    return false;
   const bool is_own_error = contract.is_in_folder && call.reply.status == ApiReply::Status::kThrew;
   return std::ranges::any_of(history.faults, [&](const FaultWindow& fault) {
     return fault.start < end_of(call) && !(is_own_error && is_cut(fault));

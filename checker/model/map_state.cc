@@ -308,6 +308,12 @@ void KeyAccess::replace_older(Cell& cell) const {
 void KeyAccess::write(const Datum& key, std::span<const Version> versions) {
   if (mode_.effect == Effect::kNone || versions.empty()) return;
   Cell& cell = (*space_)[key];
+  std::vector<Version> with_merges;
+  if ((cell.updated_by & ~session_) != 0) {
+    with_merges.push_back({.holds = Holds::kAnything});
+    with_merges.insert(with_merges.end(), versions.begin(), versions.end());
+    versions = with_merges;
+  }
   note_unsynced(key, cell, versions);
   if (mode_.effect == Effect::kCertain || mode_.effect == Effect::kSettle) replace_older(cell);
   if (mode_.effect == Effect::kRacing) cell.is_unsettled = true;
@@ -340,6 +346,11 @@ void KeyAccess::write(const Datum& key, std::span<const Version> versions) {
   if (capacity && static_cast<double>(keys_held_in(state_, *capacity)) > *capacity) {
     state_.evictable_upto = std::max(state_.evictable_upto, index_);
   }
+}
+
+void KeyAccess::note_update(const Datum& key) {
+  if (mode_.effect != Effect::kNone && !contract_.sees_latest())
+    (*space_)[key].updated_by |= session_;
 }
 
 // A durable write makes the earlier ones irrelevant, unless the store may skip it as a repeat.

@@ -46,12 +46,15 @@ struct Cell {
   /// Overlapping writes left several versions, and a read of one does not rule out the others.
   bool is_unsettled = false;
   std::size_t prune_above = 32;  // versions: see VersionPruner
+  std::uint32_t updated_by =
+      0;  // of replicas: the bits of the sessions that have added to its value
 
   /// Whether a write without an answer may still land on it.
   [[nodiscard]] bool has_pending() const;
   [[nodiscard]] bool has_pending_update() const;
   bool operator==(const Cell& other) const {
-    return versions == other.versions && is_unsettled == other.is_unsettled;
+    return versions == other.versions && is_unsettled == other.is_unsettled &&
+           updated_by == other.updated_by;
   }
 };
 
@@ -161,6 +164,9 @@ class KeyAccess {
   /// The key now has one of `versions`.
   void write(const Datum& key, std::span<const Version> versions);
   void write(const Datum& key, const Version& version) { write(key, {&version, 1}); }
+  /// This call increments or appends. Replicas may order a later write of another session before
+  /// it.
+  void note_update(const Datum& key);
 
  private:
   template <class Fits>

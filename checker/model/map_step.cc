@@ -255,6 +255,7 @@ class MapStep {
 
   Wrong increment(const Datum& key, double amount) {
     if (reply_.is_ok() && keys_.is_absent(result())) return presence(key, false, result());
+    keys_.note_update(key);
     const std::optional<double> sum = reply_.is_ok() ? counter_in(result()) : std::nullopt;
     const auto is_other = [&](const Version& v) {
       return v.holds == Version::Holds::kAnything ||
@@ -295,6 +296,7 @@ class MapStep {
   }
 
   void append(const Datum& key, const std::string& text) {
+    keys_.note_update(key);
     if (is_blind() || may_be_merged(key)) return keys_.write(key, unknown_update(text));
     update(key, keys_.version_of(text), [&](Version& old) {
       if (old.holds != Version::Holds::kValue || !old.value.is_text()) {

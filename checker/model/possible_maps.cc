@@ -41,6 +41,7 @@ void unite_versions(const std::vector<Version>& from, std::vector<Version>& to) 
 void unite_cells(const Cell& from, Cell& to) {
   unite_versions(from.versions, to.versions);
   to.is_unsettled = to.is_unsettled || from.is_unsettled;
+  to.updated_by |= from.updated_by;
 }
 
 /// Adds the places of `one` at which `other` differs.

@@ -32,6 +32,18 @@ class Nodes(ProgramTest):
                 self.assertNotIn("does not repeat", said)
                 self.fuzz(replicas(kind, bug), 1)
 
+    def test_an_invariant_may_throw_after_a_fault(self):
+        self.write("node.js", f"""require('{SOURCE}/libraries/node/api').serve((env) => env.nodes(2, (node) => {{
+          const rows = node.kept, isRestarted = Object.keys(rows).length > 0;
+          const merge = (key, row) => {{ if (!(rows[key]?.[0] >= row[0])) rows[key] = row; }};
+          node.onMessage((_, all) => Object.entries(all).forEach((entry) => merge(...entry)));
+          node.every(50, () => node.send(node.peers[0], rows));
+          return {{put: (key, value) => merge('$' + key, [Math.floor(rows['$' + key]?.[0] ?? 0) + 1 + node.id / 2, value]), get: (key) => rows['$' + key]?.[1],
+                  invariant() {{ if (isRestarted && process.argv[2]) throw new Error('the index is gone'); }}}};
+        }}, {{consistency: 'eventual'}}), {{disposable: true}});""")
+        self.fuzz("'exec:node node.js'", 0, f"--faults crash {FIND_ONLY}")
+        self.assertIn("the index is gone", self.fuzz("'exec:node node.js bug'", 1, f"--faults crash {FIND_ONLY}"))
+
     def test_a_queue_has_to_deliver_again_what_was_not_acknowledged(self):
         self.fuzz(replicas("jobs"), 0)
         for bug in "never-redelivers", "drops-nacked":

@@ -210,6 +210,15 @@ TEST(TableRules, LostUpdates) {
                            });
 }
 
+TEST(TableRules, AnUpdateMayFollowAWriteThatItHadNotSeen) {
+  expect_rules("connects", {
+                               "append[a,x]=true <B:|>put[a,v1] C:get[a]=v1x",
+                               "increment[a,2]=2 <B:|>put[a,5] C:get[a]=7",
+                               "increment[a,1]=1 increment[a,1]=2 <B:clear[]|> get[a]=1",
+                               "increment[a,1]=1 increment[a,1]=2 B:delete[<a|b>] get[a]=1",
+                           });
+}
+
 bool breaks_with_revisions(const History& given) {
   History history = given;
   history.declared.slots = Slots::kSparse;
