@@ -178,6 +178,27 @@ serve(make, folder=True)
         self.assertGreater(len(writes), 1)
         self.assertLessEqual(set(writes), {("new", "synced"), ("new", "removed")})
 
+    def test_crash_images_tear_a_synchronous_write(self):
+        self.write("dsync.py", """
+import json, os, sys
+from causalcheck.api import serve
+def make(env):
+    file = os.open(env.folder + "/log", os.O_RDWR | os.O_CREAT | os.O_DSYNC)
+    os.fsync(os.open(env.folder, os.O_RDONLY))
+    log = os.read(file, 1 << 30)
+    if sys.argv[1] == "right": os.ftruncate(file, len(log := log[:log.rfind(b"\\n") + 1]))
+    rows = dict(map(json.loads, log.splitlines()))
+    def put(key, value):
+        os.pwrite(file, json.dumps([key, value]).encode() + b"\\n", os.fstat(file).st_size)
+        rows[key] = value
+    return {"put": put, "get": rows.get, "close": lambda: os.close(file), "contract": {"evicts": False}}
+serve(make, folder=True)
+""")
+        for seed in 4, 12, 16:  # these take images
+            flags = f"--faults power-loss --vary keys --seed {seed} --runs 1"
+            self.assertRegex(self.fuzz("dsync.py wrong", flags, 1)[0]["counterexample"], "killed during pwrite64 of log")
+        self.fuzz("dsync.py right", flags, 0)
+
     def test_only_a_large_store_may_be_slow(self):
         self.write("slow.py", "import time\nfrom causalcheck.api import serve\n"
                               "serve(lambda env: {'put': lambda key, _: key == 'a' and time.sleep(60), 'get': {}.get}, folder=True)")

@@ -469,6 +469,20 @@ FolderImage DiskModel::alternative(const PowerCut& cut, std::vector<std::string>
   return Rebuilder(*this, cut, losses).image(false);
 }
 
+FolderImage DiskModel::during(const Tearable& next, const PowerCut& cut,
+                              std::vector<std::string>& losses) {
+  const auto& [file, write] = next;
+  const auto found = inspected_.find(file.number);
+  if (found == inspected_.end()) return alternative(cut, losses);  // no name leads to it
+  FileImage& content = found->second.content;
+  FileImage before = content;
+  content.resize(std::max(content.size(), write.offset + write.bytes.size()));
+  content.write(write.offset, write.bytes);
+  FolderImage left = alternative(cut, losses);
+  content = std::move(before);
+  return left;
+}
+
 FolderImage DiskModel::current() {
   std::vector<std::string> none;
   return after({.names = PowerCut::Names::kKept, .data = PowerCut::Data::kKept}, none);

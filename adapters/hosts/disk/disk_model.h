@@ -36,6 +36,11 @@ class DiskModel {
  public:
   struct Node;
   using NodePointer = std::shared_ptr<Node>;
+  /// A synchronous write whose bytes and place are known.
+  struct Tearable {
+    const Node& file;
+    const FileWrite& write;
+  };
 
   /// Everything that is in `folder` now is durable. Paths in messages leave out `hidden_prefix`.
   explicit DiskModel(const std::string& folder, std::string hidden_prefix = {});
@@ -90,6 +95,9 @@ class DiskModel {
   [[nodiscard]] FolderImage after(const PowerCut& cut, std::vector<std::string>& losses);
   /// Right after `after` or `current`: what another cut leaves at the same moment. It is quicker.
   [[nodiscard]] FolderImage alternative(const PowerCut& cut, std::vector<std::string>& losses);
+  /// The same for a cut during the `next` write.
+  [[nodiscard]] FolderImage during(const Tearable& next, const PowerCut& cut,
+                                   std::vector<std::string>& losses);
   /// The folder with everything that was written, and was not dropped.
   [[nodiscard]] FolderImage current();
 

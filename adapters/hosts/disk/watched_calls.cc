@@ -212,7 +212,10 @@ WatchedCalls::Reply WatchedCalls::on_write(const FileCall& call, DiskModel::Node
     disk->expect_growth(node);
     const bool can_tear = write && !write->bytes.empty() && !disk->is_being_written(*node);
     writes_synchronously = writes_synchronously || can_tear;
-    if (!admit(call, DiskModel::name_of(*node), can_tear ? &*write : nullptr)) return Reply::hold();
+    std::optional<DiskModel::Tearable> tearable;
+    if (can_tear) tearable.emplace(DiskModel::Tearable{*node, *write});
+    if (!admit(call, DiskModel::name_of(*node), tearable ? &*tearable : nullptr))
+      return Reply::hold();
     if (const auto hit = write ? errors.hit_of(call) : std::nullopt) {
       return fail_write(call, node, size, *std::move(write), *hit);
     }
@@ -360,24 +363,23 @@ void WatchedCalls::cannot_inspect() {
   disk->note_blind_spot("the open files of the store's process may not be inspected");
 }
 
-/// Counts a call that changes or syncs the folder. False if it is not to run. `tearable` is its
-/// write, if that is synchronous and its bytes and place are known.
+/// Counts a call that changes or syncs the folder. False if it is not to run.
 bool WatchedCalls::admit(const FileCall& call, const std::string& target,
-                         const FileWrite* tearable) {
+                         const DiskModel::Tearable* tearable) {
   processes.remember(call.thread);
   ++calls;
   if (is_frozen) return false;
-  const auto text = [&](std::string_view when) {
-    return fmt::format("{} {} {} {}", when, call.name, call.kind == Kind::kRename ? "to" : "of",
-                       target);
+  const auto text = [&] {
+    return fmt::format("{} {} {}", call.name, call.kind == Kind::kRename ? "to" : "of", target);
   };
-  if (observer) observer(*disk, text("before"));
+  if (observer) observer(*disk, text(), tearable);
   const bool tears = tearable != nullptr && (awaits_synchronous_write || (point && point->tears));
   if (!(tears && awaits_synchronous_write) && !reaches_point(call, tears ? 2 : 1)) return true;
-  if (tears) held_write = held_write_of(TracedThread(call.thread).path_of(call.file), *tearable);
+  if (tears)
+    held_write = held_write_of(TracedThread(call.thread).path_of(call.file), tearable->write);
   is_frozen = true;
   if (std::exchange(point, std::nullopt)) {
-    held_call = text(held_write ? "during" : "before");
+    held_call = (held_write ? "during " : "before ") + text();
     killing = std::async(std::launch::async, kill);
   }
   killed.notify_all();

@@ -97,7 +97,7 @@ class WatchedCalls {
                                                    bool began_inside);
   void cannot_inspect();
   [[nodiscard]] bool admit(const FileCall& call, const std::string& target,
-                           const FileWrite* tearable = nullptr);
+                           const DiskModel::Tearable* tearable = nullptr);
   [[nodiscard]] bool reaches_point(const FileCall& call, std::uint32_t counts_as);
 
   // They end first.

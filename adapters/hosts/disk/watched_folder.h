@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 
+#include "adapters/hosts/disk/disk_model.h"
 #include "adapters/hosts/disk/folder_image.h"
 #include "adapters/hosts/disk/io_errors.h"
 #include "adapters/hosts/disk/power_cut.h"
@@ -16,7 +17,6 @@
 
 namespace causalcheck {
 
-class DiskModel;
 class WatchedCalls;
 
 /// At which file call a process is killed.
@@ -86,8 +86,8 @@ class WatchedFolder {
   /// Whether a call of the processes that there are now has failed.
   [[nodiscard]] bool has_failed_call() const;
 
-  /// It gets the model, and the call that is about to run: "before fsync of 3.log".
-  using Observer = std::function<void(DiskModel&, const std::string&)>;
+  /// It gets the model, and the call that is about to run: "fsync of 3.log". The write may be null.
+  using Observer = std::function<void(DiskModel&, const std::string&, const DiskModel::Tearable*)>;
   /// Calls `observer`, which may be null, before each call that a KillPoint counts.
   void observe(Observer observer);
   /// Calls `action` while no watched call is let through.

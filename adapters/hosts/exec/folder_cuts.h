@@ -29,7 +29,8 @@ namespace causalcheck {
 [[nodiscard]] Result<std::unique_ptr<WatchedFolder>> watch_folder_of(ExecChannel& channel);
 
 /// The choices by which a cut falls after so many file calls: of the call that it belongs to, or of
-/// the store's first open. Without a number, it falls after the call has returned.
+/// the store's first open. Without a number, it falls after the call has returned. Adding
+/// kAimedFileCallsMax makes it a KillPoint that tears.
 [[nodiscard]] std::vector<std::uint32_t> choices_to_aim(std::optional<std::uint32_t> file_calls,
                                                         bool in_first_open);
 inline constexpr std::uint32_t kAimedFileCallsMax = 4096;

@@ -1,5 +1,6 @@
 // The upgrades and crash images of a FolderBackend.
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "adapters/hosts/exec/folder_backend.h"
@@ -44,8 +45,7 @@ void FolderBackend::begin_disk_faults(const RunInfo& run) {
   has_whole_recording_ = true;
   recorder_ =
       std::make_unique<ImageRecorder>(*recording, run.power_loss.value_or(FileSystem::kJournal));
-  folder.observe(
-      [this](DiskModel& disk, const std::string& call) { recorder_->at_file_call(disk, call); });
+  folder.observe(std::bind_front(&ImageRecorder::at_file_call, recorder_.get()));
 }
 
 bool FolderBackend::begin_call() {

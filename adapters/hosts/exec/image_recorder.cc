@@ -19,7 +19,7 @@ constexpr std::size_t kImageCasesMax = 10'000;
 void ImageRecorder::begin_call() {
   ++calls_;
   is_in_call_ = true;
-  file_calls_ = 0;
+  file_calls_ = tearables_ = 0;
 }
 
 void ImageRecorder::end_call(DiskModel& disk) {
@@ -27,13 +27,37 @@ void ImageRecorder::end_call(DiskModel& disk) {
   add_cuts(disk, std::nullopt, "killed");
 }
 
-void ImageRecorder::at_file_call(DiskModel& disk, const std::string& call) {
+void ImageRecorder::at_file_call(DiskModel& disk, const std::string& call,
+                                 const DiskModel::Tearable* tearable) {
   if (file_calls_ == kAimedFileCallsMax) return;
-  add_cuts(disk, file_calls_++, (calls_ == 0 ? "killed in the first open, " : "killed ") + call);
+  const std::string killed = calls_ == 0 ? "killed in the first open, " : "killed ";
+  add_cuts(disk, file_calls_, killed + "before " + call);
+  if (tearable != nullptr) {
+    add_torn_writes(disk, *tearable, killed + "during " + call);
+    ++tearables_;
+  }
+  ++file_calls_;
 }
 
-bool ImageRecorder::is_full() const {
-  return bytes_ > kImageBytesMax || cases_.size() >= kImageCasesMax;
+// After add_cuts, which has looked at the files.
+void ImageRecorder::add_torn_writes(DiskModel& disk, const DiskModel::Tearable& write,
+                                    const std::string& text) {
+  const std::uint32_t place = file_calls_ + tearables_;  // a cut that tears counts those twice
+  if (!takes_images() || !kinds_.contains(FaultKind::kPowerLoss) || place >= kAimedFileCallsMax)
+    return;
+  for (int i = 1; i < kPowerLossesOfAPoint; ++i) {
+    ImageCase fault{calls_, is_in_call_, FaultKind::kPowerLoss,
+                    choices_to_aim(kAimedFileCallsMax + place, calls_ == 0)};
+    fault.may_be_torn = true;
+    std::vector<std::string> losses;
+    FolderImage left = disk.during(write, draw_power_cut(choices_for(fault), model_), losses);
+    add(std::move(fault), text + ": " + losses_text(std::move(losses)), std::move(left));
+  }
+}
+
+bool ImageRecorder::takes_images() const {
+  return bytes_ <= kImageBytesMax && cases_.size() < kImageCasesMax &&
+         (after_calls_ == 0 || calls_ > after_calls_);
 }
 
 Choose ImageRecorder::choices_for(ImageCase& fault) {
@@ -42,7 +66,7 @@ Choose ImageRecorder::choices_for(ImageCase& fault) {
 
 void ImageRecorder::add_cuts(DiskModel& disk, std::optional<std::uint32_t> file_calls,
                              const std::string& text) {
-  if (is_full() || (after_calls_ > 0 && calls_ <= after_calls_)) return;
+  if (!takes_images()) return;
   const ImageCase aimed{calls_, is_in_call_, FaultKind::kCrash,
                         choices_to_aim(file_calls, calls_ == 0)};
   if (kinds_.contains(FaultKind::kCrash)) add(aimed, text, disk.current());

@@ -30,8 +30,8 @@ class ImageRecorder {
 
   void begin_call();
   void end_call(DiskModel& disk);
-  /// `call` is about to run: "before fsync of 3.log".
-  void at_file_call(DiskModel& disk, const std::string& call);
+  /// `call` is about to run: "fsync of 3.log". `tearable` is null for most calls.
+  void at_file_call(DiskModel& disk, const std::string& call, const DiskModel::Tearable* tearable);
   /// Damages copies of the folder as the run has left it.
   void add_corruptions(const FolderImage& intact);
 
@@ -43,10 +43,11 @@ class ImageRecorder {
 
  private:
   void add_cuts(DiskModel& disk, std::optional<std::uint32_t> file_calls, const std::string& text);
+  void add_torn_writes(DiskModel& disk, const DiskModel::Tearable& write, const std::string& text);
+  [[nodiscard]] bool takes_images() const;
   void add(ImageCase fault, std::string text, FolderImage image);
   /// Draws, and notes each choice in `fault`.
   [[nodiscard]] Choose choices_for(ImageCase& fault);
-  [[nodiscard]] bool is_full() const;
 
   const FaultSet kinds_;
   const FileSystem model_;
@@ -55,6 +56,7 @@ class ImageRecorder {
   std::size_t calls_ = 0;
   bool is_in_call_ = true;        // the first open is one
   std::uint32_t file_calls_ = 0;  // since the last call began
+  std::uint32_t tearables_ = 0;   // among them
   std::vector<ImageCase> cases_{};
   std::vector<std::string> texts_{};  // of each case
   std::vector<FolderImage> images_{};
