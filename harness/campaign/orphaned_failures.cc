@@ -40,6 +40,18 @@ bool has_identifier(std::string_view text, std::string_view word) {
   });
 }
 
+/// Whether `title` is quoted in `text`, other than as the name of a suite.
+bool has_literal(std::string_view text, const std::string& title) {
+  for (const char quote : std::string_view("'\"`")) {
+    const std::string literal = quote + title + quote;
+    for (std::size_t at = text.find(literal); at != text.npos; at = text.find(literal, at + 1)) {
+      const std::string_view before = text.substr(0, at);
+      if (!before.ends_with("describe(") && !before.ends_with("suite(")) return true;
+    }
+  }
+  return false;
+}
+
 /// Whether JavaScript `text` has the title as a literal, or may compute it.
 bool may_have_title(const std::string& text, const std::string& title) {
   const auto is_computed = [](std::string_view rest) {
@@ -48,11 +60,8 @@ bool may_have_title(const std::string& text, const std::string& title) {
     const std::size_t end = rest.find(rest.front(), 1);
     return end == rest.npos || !rest.substr(end + 1).starts_with(',');
   };
-  const auto is_quoted_by = [&](char quote) {
-    return text.find(quote + title + quote) != text.npos;
-  };
-  return std::ranges::any_of(std::string_view("'\"`"), is_quoted_by) ||
-         text.find("test(") == text.npos || has_word_before(text, "test(", is_computed);
+  return has_literal(text, title) || text.find("test(") == text.npos ||
+         has_word_before(text, "test(", is_computed);
 }
 
 /// Whether a source below `package` with one of `extensions` has all `words`, or if there is none.
@@ -129,25 +138,66 @@ std::string test_of_folder(const fs::path& folder) {
   return test_folder_name(first) == first ? folder.filename().string() : "";
 }
 
+/// Whether the test `name` has become the group or function of which `own` is one case.
+bool has_become_cases(const std::string& name, const std::string& own, const fs::path& package) {
+  if (name.starts_with(own + '[') && own.find(".py::") != own.npos) return true;  // the reverse
+  if (!own.starts_with(name)) return false;
+  const std::string_view rest = std::string_view(own).substr(name.size());
+  const std::size_t file_end = name.find(" > ");
+  if (file_end == name.npos) return rest.starts_with('[') || rest.starts_with('/');
+
+  const Attempt<std::string> text = read_file(package / name.substr(0, file_end));
+  return text && !has_literal(*text, name.substr(name.rfind(" > ") + 3));
+}
+
+std::set<std::string> folders_in(const fs::path& corpus) {
+  std::set<std::string> folders;
+  std::error_code error;
+  for (const auto& folder : fs::directory_iterator(corpus, error)) folders.insert(folder.path());
+  return folders;
+}
+
+/// The folders of the test `own` from a time when its package began higher up in the repository.
+std::vector<std::string> folders_above(const std::string& own, const fs::path& package) {
+  std::vector<std::string> found;
+  std::error_code error;
+  const fs::path start = fs::canonical(package, error);
+  for (fs::path top = start; top.has_relative_path() && !fs::exists(top / ".git", error);) {
+    top = top.parent_path();
+    const std::string longer = start.lexically_relative(top) / own;
+    for (const std::string& name : {longer, own}) {
+      const fs::path folder = top / kKeptFailures / test_folder_name(name);
+      if (fs::exists(folder, error) && (name == longer || !may_be_a_test(name, top)))
+        found.push_back(fs::proximate(folder, error));
+    }
+  }
+  return found;
+}
+
 }  // namespace
 
 std::string orphaned_failures_text(const NamedTest& test, const std::string& language) {
   const TestPlaces places(test);
   const std::vector<std::string> own = places.kept_folders();
-  std::set<std::string> folders;
-  std::error_code error;
-  for (const auto& folder : fs::directory_iterator(places.corpus(), error))
-    folders.insert(folder.path());
+  std::set<std::string> folders = folders_in(places.corpus());
   for (const std::string& folder : own) folders.erase(folder);
   std::string text;
+  const auto warn = [&](const std::string& folder, const std::string& finding) {
+    text += fmt::format(
+        "warning: the kept failures in {} {}. If they are this test's, move them to {}\n",
+        places.for_shell(folder, language), finding, places.for_shell(own.front(), language));
+  };
   for (const std::string& folder : folders) {
     const std::string name = test_of_folder(folder);
-    if (name.empty() || may_be_a_test(name, places.package())) continue;
-    text += fmt::format(
-        "warning: the kept failures in {} belong to no test, since \"{}\" was not found. If they "
-        "are this test's, move them to {}\n",
-        places.for_shell(folder, language), visible(name), places.for_shell(own.front(), language));
+    if (name.empty()) continue;
+    if (!may_be_a_test(name, places.package())) {
+      warn(folder, fmt::format("belong to no test, since \"{}\" was not found", visible(name)));
+    } else if (has_become_cases(name, test.name, places.package())) {
+      warn(folder, fmt::format("run only in a test with the very name \"{}\"", visible(name)));
+    }
   }
+  for (const std::string& folder : folders_above(test.name, places.package()))
+    warn(folder, "lie outside the package of this test");
   return text;
 }
 

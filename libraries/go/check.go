@@ -42,8 +42,11 @@ func Check[K, V Data](t *testing.T, options Options, open func(*Env) (Table[K, V
 		t.Fatal("causalcheck: a test can call Check only once; give each store a subtest with t.Run")
 	}
 	if only := os.Getenv("CAUSALCHECK_ONLY"); only != "" && only != t.Name() {
-		t.Log("not checked, because CAUSALCHECK_ONLY names another test")
-		return
+		if strings.HasPrefix(only, t.Name()+"/") {
+			return // a subtest follows
+		}
+		fmt.Fprintf(os.Stderr, "%s: warning: not checked, because CAUSALCHECK_ONLY names another test\n", t.Name())
+		t.SkipNow()
 	}
 	if options.Synctest && newBubble == nil {
 		t.Fatalf("causalcheck: Options.Synctest needs Go 1.25 or later, and this test was built with %s", runtime.Version())

@@ -156,6 +156,10 @@ class Go(Project):
         self.assertIn(" breaks: ", self.sh(again, 1))
         self.assertIn("passes now", self.sh(again, FIXED="1"))
 
+    def test_a_check_that_is_not_selected_does_not_pass_in_silence(self) -> None:
+        said = self.sh("go test -v -run Outer ./kv", CAUSALCHECK_ONLY="TestGone/store")
+        self.assertRegex(said, r"(?s)warning: not checked, because CAUSALCHECK_ONLY.*--- SKIP")
+
     def test_an_error_on_the_outer_test_is_charged_to_its_call(self) -> None:
         self.assertRegex(self.sh("go test -run Outer ./kv", 1), r" breaks: put.*unbalanced")
 

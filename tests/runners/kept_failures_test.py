@@ -56,6 +56,19 @@ class InAWorkspace(NodeProject):
         self.edit("'rows'", "'renamed'")
         self.assertRegex(self.sh(RUN, FIXED="1"), r"packages/kv/causalcheck-corpus/\S*rows\S* belong to no test")
 
+    def test_it_is_named_once_its_test_has_cases(self) -> None:
+        whole = self.read(FILE) + "\n"
+        self.write(FILE, f"{whole}test('rows again', {TABLE});")
+        self.assertNotIn("warning: the kept", self.sh(RUN, FIXED="1"))
+        for cases in ("for (const kind of ['memory']) test('rows ' + kind, %s);",
+                      "import {describe} from 'node:test';\ndescribe('rows', () => test('hold', %s));"):
+            self.write(FILE, whole.split("\n")[0] + cases % TABLE)
+            self.assertRegex(self.sh(RUN, FIXED="1"), r"warning: the kept failures in \S*rows")
+
+    def test_it_is_named_once_its_package_begins_further_down(self) -> None:
+        self.write("packages/kv/test/package.json", "{}")
+        self.assertRegex(self.sh(RUN, FIXED="1"), r"packages/kv/causalcheck-corpus/\S* lie outside the package")
+
 
 class OnTheCommandLine(NodeProject):
     def test_a_corpus_follows_its_checkout_and_is_not_skipped_in_silence(self) -> None:

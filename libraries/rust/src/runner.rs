@@ -50,7 +50,7 @@ pub fn check(test: &Test, open: Opener) -> Result {
         (Some(_), _) => Ok(()),
         _ if !is_new => Err("a test can call check only once, unless each call has its own Test::case".into()),
         (_, Some(only)) if only != name => {
-            println!("{name} is not checked, because CAUSALCHECK_ONLY names another test");
+            writeln!(io::stderr(), "{name}: warning: not checked, because CAUSALCHECK_ONLY names another test")?;
             Ok(())
         }
         // Without CAUSALCHECK_ONLY, a replay is that of the first check, which could not know that others follow.
