@@ -72,6 +72,45 @@ void note_bare_keys(const ApiCall& call, Coverage& coverage) {
                                 "it returned keys alone; return [key, value] pairs");
 }
 
+/// An error is allowed after a fault, and so would hide a lost value for good. This notes a key
+/// whose last two reads have raised one outside any fault, while other keys could be read.
+void note_unreadable_keys(const History& history, Coverage& coverage) {
+  const auto is_of_disk = [](const FaultWindow& fault) {
+    return fault.kind == "io-error" || fault.kind == "corruption";
+  };
+  if (history.faults.empty() || is_on_network(history) ||
+      std::ranges::any_of(history.faults, is_of_disk))
+    return;
+  struct Errors {
+    const ApiCall* first = nullptr;
+    const ApiCall* last = nullptr;
+  };
+  std::map<std::pair<Datum, Datum>, Errors> by_key;
+  Position last_success = 0;
+  for (const ApiCall& call : history.api_calls) {
+    if (call.invocation.verb != ApiVerb::kGet || call.invocation.on.is_number()) continue;
+    const std::pair key(call.invocation.on, call.invocation.arguments.at(0));
+    const auto overlaps = [&call](const FaultWindow& fault) {
+      return fault.start < call.end && fault.end > call.start;
+    };
+    if (call.reply.is_ok()) {
+      by_key.erase(key);
+      last_success = call.start;
+    } else if (call.reply.status == ApiReply::Status::kThrew &&
+               std::ranges::none_of(history.faults, overlaps)) {
+      Errors& errors = by_key[key];
+      (errors.first == nullptr ? errors.first : errors.last) = &call;
+    }
+  }
+  for (const auto& [key, errors] : by_key) {
+    if (errors.last == nullptr || last_success < errors.first->end) continue;
+    coverage.left_out.try_emplace(
+        "unreadable keys",
+        "they may be lost, since get kept raising an error after a fault had ended: " +
+            visible(errors.last->reply.result.text()));
+  }
+}
+
 void count_by_method(const History& history, const Report& report, Coverage& coverage) {
   struct Tally {
     std::uint64_t succeeded = 0;
@@ -143,6 +182,11 @@ void count_decided(const History& history, const TableOffer& offer, RunResult& r
     count_plain_calls(history, offer, result.coverage);
   } else {
     count_by_method(history, result.report, result.coverage);
+    note_unreadable_keys(history, result.coverage);
+    if (offer.contract.delivers_once && !history.faults.empty()) {
+      result.coverage.left_out.try_emplace("duplicates after a fault",
+                                           "from then on any message may come again");
+    }
     chosen = history.api_calls.front().invocation.arguments.at(0);
   }
   std::map<std::string, Datum> options;
@@ -188,6 +232,7 @@ void add_offer(const TableOffer& offer, Coverage& coverage) {
     coverage.decided.try_emplace(Invocation{ApiVerb::kClose, kWhileBusy}.method());
   }
   if (offer.contract.is_persistent) coverage.decided.try_emplace("reopen");
+  if (offer.contract.watch.lists("resumable")) coverage.decided.try_emplace("resume");
   for (const auto& [name, choices] : offer.options.members()) {
     for (const Datum& choice : choices.items()) {
       coverage.decided_by_option.try_emplace(option_label(name, choice));

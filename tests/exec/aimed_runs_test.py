@@ -14,6 +14,27 @@ serve(({draw}) => {
   return {put: (k, v) => map.set(k, v), get: (k) => map.get(k), contract: {evicts: false}, %s};
 }, {disposable: true});
 """
+# A put that swallows the error of its write leaves a name without data.
+SEGMENTS = """
+import sys
+from causalcheck.api import serve
+class Disk(dict):
+    async def write(self, key, value): self[key] = value
+def make(env):
+    rows, names = Disk(), set()
+    disk = env.gated(rows, writes=["write"])
+    async def put(key, value):
+        try: await disk.write(key, value)
+        except Exception:
+            if sys.argv[1] == "raises": raise
+            rows.pop(key, None)
+        names.add(key)
+    async def get(key):
+        if key in names and key not in rows: raise RuntimeError("no such segment")
+        return rows.get(key)
+    return {"put": put, "get": get, "contract": {"evicts": False}}
+serve(make, disposable=True, simulate=True)
+"""
 LIMITED = "put: (k, v) => (Buffer.byteLength(v) > %d ? refuse() : map.set(k, v))"
 OF_MAP = ("delete has remove take putIf putIfAbsent getOrPut append putExpiring expire timeToLive getMany hasMany putMany deleteMany batch "
           "transact list scan count size keys values entries keysWith clear deleteRange deletePrefix snapshot iterate cursor maintain "
@@ -96,6 +117,21 @@ class Gaps(AimedRunsTest):
     def test_an_id_does_not_depend_on_the_limit(self) -> None:
         for limit, declared, code in ((32, "long-values", 0), (300, "long-values", 0), (5000, "long-values", 0), (5000, "unusual-values", 2)):
             self.fuzz(self.table(LIMITED % limit), f"--runs 2 --strict --untested {declared}", code)
+
+    def test_a_promise_that_no_script_reaches_is_a_gap(self) -> None:
+        queue = ("enqueue: (v) => map.set(v), dequeue: () => [...map.keys()].slice(0, 1).map((value) => map.delete(value) && {value})[0], "
+                 "ack() {}, put: undefined, get: undefined, contract: {redelivery_ms: 30}")
+        watch = "watch: () => () => {}, contract: {evicts: false, lag_ms: 1, watch: ['resumable']}"
+        for verbs, gap in (queue, "redelivery_ms"), ("contract: {capacity: 5000, eviction: 'lru'}", "a-full-cache"), (watch, "resume"):
+            with self.subTest(gap):
+                self.assertIn(f'"{gap}"', self.fuzz(self.table(verbs), "--runs 20 --strict", 2)["why"])
+
+    def test_a_key_that_stays_unreadable_after_a_fault_is_a_gap(self) -> None:
+        self.env["PYTHONPATH"] = str(SOURCE / "libraries/python")
+        self.write("segments.py", SEGMENTS)
+        command = f"fuzz 'exec:python3 -B segments.py %s' --seed 1 --jobs 1 --runs 40 --faults drop-request --strict {FIND_ONLY}"
+        self.result(command % "raises", 0)
+        self.assertIn('"unreadable-keys"', self.result(command % "swallows", 2)["why"])
 
     def test_the_names_of_version_0_1_stay_valid(self) -> None:
         store = self.table("contract: {}, put: (k, v) => (!v || k.length > 250 || v.length > 5000 ? refuse() : "

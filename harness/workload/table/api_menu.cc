@@ -1,5 +1,7 @@
 #include "harness/workload/table/api_menu.h"
 
+#include <algorithm>
+#include <string>
 #include <utility>
 
 #include "harness/workload/table/burst_draws.h"
@@ -38,6 +40,20 @@ void add_gaps_of_replicas(ApiMenu& menu) {
   }
 }
 
+/// Names the promises of the contract that no script can put to the test.
+void add_unreachable_promises(ApiMenu& menu) {
+  const model::Contract& contract = menu.contract;
+  const bool dequeues = std::ranges::count(menu.methods, ApiVerb::kDequeue, &Invocation::verb) > 0;
+  if (dequeues && contract.redelivery_ms > 0 && !menu.offer.moves_clock && !menu.offer.network) {
+    menu.pools.left_out["redelivery_ms"] =
+        "if the queue reads the time in this process, set the option clock";
+  }
+  if (contract.follows_eviction() && *contract.capacity >= static_cast<double>(kManyKeysMax)) {
+    menu.pools.left_out["a full cache"] = "no run has more than " + std::to_string(kManyKeysMax) +
+                                          " keys; test the eviction with a smaller capacity";
+  }
+}
+
 }  // namespace
 
 ApiMenu menu_of(TableOffer offer, const Declaration& declared, Pools pools) {
@@ -67,6 +83,7 @@ ApiMenu menu_of(TableOffer offer, const Declaration& declared, Pools pools) {
                      "or connect"
                    : R"(declare eviction: "lru" or "fifo", if the cache promises either)";
   }
+  add_unreachable_promises(menu);
   if (!menu.contract.sees_latest()) add_gaps_of_replicas(menu);
   if (menu.offer.network) return menu;
   if (menu.contract.has_concurrent_close && !has_closing_bursts(menu)) {
