@@ -75,6 +75,7 @@ class BackendWorker final : public Worker {
           may_be_slow ? api->api_offer().with("probe_failure", {}) : api->api_offer(),
           [this](const Plan& plan) { return survey(plan); },
           [this] { return pace_.are_trials_late(); });
+      if (powers.simulation != nullptr) planner_->postpone_fill();
     }
     const bool has_scripts = powers.api == nullptr ||
                              TableOffer(powers.api->api_offer()).takes_cascade ||

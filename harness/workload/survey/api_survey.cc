@@ -21,6 +21,7 @@ namespace {
 constexpr std::size_t kOptionsRemembered = 10'000;
 // From then on a hidden capacity is known, even if no script has needed many keys.
 constexpr std::uint64_t kScriptsBeforeFill = 16;
+constexpr std::uint64_t kScriptsBeforePostponedFill = 500;
 
 Plan trial_plan(const Plan& like, const std::map<std::string, std::uint32_t>& options) {
   Plan plan{.backend = like.backend, .clients = 1, .environment = like.environment};
@@ -142,7 +143,8 @@ void ApiPlanner::draw_script(const PlanOptions& options, Plan& plan, KindOfRun k
   if (!store.capacity) return static_cast<void>(draw_api_script(options, store.menu, plan, kind));
   const Plan empty = plan;
   const std::size_t keys = draw_api_script(options, store.menu, plan, kind);
-  if (++scripts_ >= kScriptsBeforeFill) store.capacity->finish();
+  if (++scripts_ >= (postpones_fill_ ? kScriptsBeforePostponedFill : kScriptsBeforeFill))
+    store.capacity->finish();
   if (!store.capacity->has_room_for(keys)) {
     plan = empty;
     draw_api_script(options, *store.capacity->bounded_menu(), plan, kind);

@@ -26,6 +26,10 @@ class ApiPlanner {
   ApiPlanner(const ApiPlanner&) = delete;
   ApiPlanner& operator=(const ApiPlanner&) = delete;
 
+  /// For a store whose calls are slow, as in a simulation: a short campaign then looks for a hidden
+  /// capacity only if a run needs many keys.
+  void postpone_fill() { postpones_fill_ = true; }
+
   /// As RunnerOptions::is_late, for the runner of the trials.
   [[nodiscard]] bool is_trial_late() const { return trials_.may_stop && trials_.is_late(); }
 
@@ -61,6 +65,7 @@ class ApiPlanner {
   std::map<Datum, Surveyed> by_offer_{};
   std::vector<const ApiMenu*> news_{};
   std::uint64_t scripts_ = 0;  // that `complete` has drawn
+  bool postpones_fill_ = false;
   Variety variety_{.keys = true, .values = true};
 };
 
