@@ -29,8 +29,6 @@ constexpr std::size_t kItemsOfThatTime = 40'000;
 constexpr std::chrono::milliseconds kDrawnBurstTime{100};
 constexpr std::chrono::seconds kSavedBurstTime{2};
 
-std::size_t items_in(const ApiCall& call) { return call.invocation.arguments.at(0).items().size(); }
-
 bool has_spans(const CallScript& script) {
   return std::ranges::any_of(script, [](const ScriptEntry& entry) { return entry.start != 0; });
 }
@@ -90,6 +88,8 @@ bool is_in_own_model(const ApiCall& call) {
 }
 
 }  // namespace
+
+std::size_t items_in(const ApiCall& call) { return call.invocation.arguments.at(0).items().size(); }
 
 void record_opening(const Plan& plan, const OffersApi& api, Recorder& recorder) {
   const TableOffer offer(api.api_offer_of_run());

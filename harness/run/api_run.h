@@ -16,6 +16,9 @@ namespace causalcheck {
 
 struct AgreementLimits;
 
+/// How many keys, pairs or steps a call has in its list. 0 if it takes no list.
+[[nodiscard]] std::size_t items_in(const ApiCall& call);
+
 /// Records ApiVerb::kOpen, after the backend was reset with the options of `plan`.
 void record_opening(const Plan& plan, const OffersApi& api, Recorder& recorder);
 

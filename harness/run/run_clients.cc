@@ -21,13 +21,19 @@ bool is_heavy(const Plan& plan, const History& history) {
   constexpr std::size_t kLightSizeMax = 500;  // in calls, and in items of their lists
   std::size_t size = calls_in_bursts(plan.script);
   for (const ApiCall& call : history.api_calls) {
-    ++size;
-    for (const Datum& argument : call.invocation.arguments.items()) {
-      if (argument.is_list()) size += argument.items().size();
-    }
+    size += 1 + items_in(call);
     if (model::has_hung(call)) break;
   }
   return size > kLightSizeMax;
+}
+
+/// A hang that the adapter itself has reported, as it does for a promise that never settles.
+std::optional<StoreFailure> reported_hang(const History& history) {
+  const ApiCall* const call = model::first_unexplained(history);
+  if (call == nullptr || !model::has_hung(*call)) return std::nullopt;
+  return StoreFailure{.kind = StoreFailure::Kind::kHang,
+                      .text = "the store hung in " + call->invocation.method(),
+                      .may_be_slow = true};
 }
 
 /// The failure of a table whose code has raised `bug` in a cascade.
@@ -158,6 +164,8 @@ bool Runner::Parts::record_store_failure(const Plan& plan) {
   std::optional<StoreFailure> failure = reporter_ == nullptr ? std::nullopt : reporter_->failure();
   if (const Error* const bug = failure || api_ == nullptr ? nullptr : recorder_.first_bug())
     failure = failure_by(*bug);
+  if (!failure && folder_ != nullptr && bare_history().faults.empty() && !process_is_interrupted)
+    failure = reported_hang(bare_history());
   if (failure && failure->may_follow_fault &&
       (process_is_interrupted ||
        model::may_fault_explain_end(bare_history(), folder_ != nullptr))) {
