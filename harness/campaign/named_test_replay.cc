@@ -56,11 +56,14 @@ TestReplayBudget replay_budget(const Runner& runner, const Recorded& recorded,
   return {least, is_measured ? least : kTriesMost};
 }
 
-/// Replays until a run fails, and leaves its report in `failed`. The message has the failure or the
-/// doubt, and nothing after a pass. Then the warning has ReplayPass::difference.
-TestOutcome replay_until_failure(WatchedRunner& watched, const CampaignOptions& campaign,
-                                 const Recorded& recorded, TestReplayBudget budget,
-                                 Report& failed) {
+struct TestReplay {
+  TestOutcome outcome{};     // its message has the failure or the doubt, and nothing after a pass
+  Report failed{};           // of the run that failed
+  std::string difference{};  // after a pass, as ReplayPass::difference
+};
+
+TestReplay replay_until_failure(WatchedRunner& watched, const CampaignOptions& campaign,
+                                const Recorded& recorded, TestReplayBudget budget) {
   const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(10);
   const Runner& runner = watched.runner();
   TestOutcome outcome{.repeats = runner.declared().execution == Execution::kDeterministic};
@@ -69,16 +72,16 @@ TestOutcome replay_until_failure(WatchedRunner& watched, const CampaignOptions& 
   History first;
   while (outcome.runs < budget.least ||
          (outcome.runs < budget.most && std::chrono::steady_clock::now() < until)) {
-    if (campaign.stopped()) return {.message = "interrupted\n"};
+    if (campaign.stopped()) return {{.message = "interrupted\n"}};
     RunResult run = watched.again(recorded.plan, recorded.calls());
-    if (run.failure) return {.message = run.failure->text + '\n', .failure = run.failure};
+    if (run.failure) return {{.message = run.failure->text + '\n', .failure = run.failure}};
     if (outcome.runs++ == 0) first = runner.history();
     outcome.repeats = outcome.repeats && runner.history() == first;
     const bool broke = run.report.verdict == Verdict::kBreaks;
     accept_known(known, run.report);
     pass.add(run, runner.history());
     if (broke && run.report.verdict != Verdict::kBreaks) {
-      return {.verdict = Verdict::kHolds, .message = kIsKnownFailure};
+      return {{.verdict = Verdict::kHolds, .message = kIsKnownFailure}};
     }
     if (!broke && run.errors.empty()) continue;
     outcome.fails_again = true;
@@ -89,19 +92,17 @@ TestOutcome replay_until_failure(WatchedRunner& watched, const CampaignOptions& 
         to_jsonl(runner.history_file(recorded.plan)) == recorded.history) {
       outcome.message += "  identical history, byte for byte\n";
     }
-    failed = std::move(run.report);
-    return outcome;
+    return {std::move(outcome), std::move(run.report)};
   }
   const std::string problem = pass.problem();
   const std::string difference =
       pass.difference(recorded.plan, recorded.entry ? recorded.entry->sentence : "");
   if (problem.empty()) {
     outcome.verdict = Verdict::kHolds;
-    outcome.warning = difference;
-  } else {
-    outcome.message = problem + (difference.empty() ? "" : "; " + difference) + '\n';
+    return {.outcome = std::move(outcome), .difference = difference};
   }
-  return outcome;
+  outcome.message = problem + (difference.empty() ? "" : "; " + difference) + '\n';
+  return {std::move(outcome)};
 }
 
 /// Applies the known failures to an `outcome` that breaks, with the report `shown` of `history`.
@@ -206,20 +207,18 @@ TestOutcome replay_for_test(const NamedTest& test, const CampaignOptions& campai
   auto runner = std::make_unique<WatchedRunner>(*std::move(backend), options, "replay");
   const std::optional<Replays> then = read_replays(path);
   const bool runs_once = !test.variables.debug.empty();
-  Report failed;
-  TestOutcome outcome = replay_until_failure(
+  TestReplay replay = replay_until_failure(
       *runner, options, *recorded,
-      runs_once ? TestReplayBudget{} : replay_budget(runner->runner(), *recorded, then), failed);
-  if (std::string lacking = std::exchange(outcome.warning, {}); difference.empty()) {
-    difference = std::move(lacking);
-  }
+      runs_once ? TestReplayBudget{} : replay_budget(runner->runner(), *recorded, then));
+  TestOutcome outcome = std::move(replay.outcome);
+  if (difference.empty()) difference = replay.difference;
   if (outcome.verdict == Verdict::kBreaks && !campaign.known_file.empty() && !is_debugged) {
     const History history = runner->runner().history();
     CorpusEntry entry{
         .judged_by = history.declared, .grounding = campaign.grounding, .plan = recorded->plan};
     if (entry.plan.script.empty()) entry.run = recorded->file;
     runner.reset();  // two backends of one kind may conflict
-    apply_known_causes(options, entry, std::move(failed), history, outcome);
+    apply_known_causes(options, entry, std::move(replay.failed), history, outcome);
   }
   if (outcome.fails_again) {
     outcome.message += "Again: " + again_command(campaign, path) + '\n';

@@ -152,7 +152,7 @@ Result<bool> ExecChannel::start() {
   ++children_;
   lines_ = 0;
   overdue_.reset();
-  hung_ = was_killed_ = lacked_space_ = false;
+  hung_ = is_deadlocked_ = was_killed_ = lacked_space_ = false;
   given_up_.clear();
   if (gate_ == nullptr) delivered_.clear();  // the sessions of a store outlive its processes
   return true;

@@ -256,6 +256,7 @@ class ExecChannel {
   std::map<std::uint64_t, std::vector<Delivered>> delivered_{};
   std::optional<Overdue> overdue_{};
   bool hung_ = false;
+  bool is_deadlocked_ = false;
   bool has_exited_ = false;  // like `how_`, of the child that ended last
   bool was_killed_ = false;
   bool expects_exits_ = false;

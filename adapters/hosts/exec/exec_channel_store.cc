@@ -10,11 +10,7 @@
 #include "harness/support/secrets.h"
 
 namespace causalcheck {
-namespace {
-
-constexpr std::string_view kDeadlocked = "deadlocked";
-
-}  // namespace
+namespace {}  // namespace
 
 bool ChildEnd::is_from_outside() const {
   constexpr int kShellSignalBase = 128;
@@ -81,7 +77,7 @@ ChildEnd ExecChannel::end_of_child() const {
                 hung_, child_->signal(),     child_->exit_code()};
   if (!was_killed_ && !hung_) made.cause = crash_text_in(child_->errors_file());
   made.lacked_space = lacked_space_;
-  made.is_deadlocked = hung_ && how_.starts_with(kDeadlocked);
+  made.is_deadlocked = is_deadlocked_;
   return made;
 }
 
@@ -128,9 +124,9 @@ void ExecChannel::end_if_stuck() {
   if (!alive_ || ((open == nullptr || !open->sent) && !overdue_) || !child_->is_stuck()) return;
   const std::string request = overdue_ ? overdue_->request : shown_request(*open);
   child_->kill();
-  hung_ = true;
-  note_end(std::string(kDeadlocked) +
-           ": every thread waits without a time limit, and this request is open: " + request);
+  hung_ = is_deadlocked_ = true;
+  note_end("deadlocked: every thread waits without a time limit, and this request is open: " +
+           request);
 }
 
 }  // namespace causalcheck

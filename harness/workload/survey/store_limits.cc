@@ -153,14 +153,18 @@ class Survey : TrialScript {
         what, refused.start == 0 ? refused.reply.result.text() : failed_call_text(refused));
   }
 
-  /// Whether a new store takes the call that `refused` has rejected. It was then only busy or full.
-  bool is_passing_refusal(const ApiCall& refused) {
-    if (refused.reply.status != ApiReply::Status::kRejected || trials_.is_late()) return false;
+  bool new_store_takes(const Invocation& method, const Datum& arguments) {
     begin();
-    add(refused.invocation, refused.invocation.arguments.items());
+    add(method, arguments.items());
     const History* const history = run();
     return history != nullptr && history->api_calls.size() > 1 &&
            history->api_calls[1].reply.is_ok();
+  }
+
+  /// Whether the store has rejected the call only because it was busy or full.
+  bool is_passing_refusal(const ApiCall& refused) {
+    return refused.reply.status == ApiReply::Status::kRejected && !trials_.is_late() &&
+           new_store_takes(refused.invocation, refused.invocation.arguments);
   }
 
   // A store that fails on it's but takes it''s has no limit: it pastes text into SQL. This shows
@@ -168,13 +172,8 @@ class Survey : TrialScript {
   bool is_refused_put(const ApiCall& put) {
     if (!is_refused(put) || is_passing_refusal(put)) return false;
     const Datum escaped = with_doubled_quotes(put.invocation.arguments);
-    if (put.reply.status != ApiReply::Status::kThrew || escaped == put.invocation.arguments)
-      return true;
-    begin();
-    add(ApiVerb::kPut, escaped.items());
-    const History* const history = run();
-    return history == nullptr || history->api_calls.size() < 2 ||
-           !history->api_calls[1].reply.is_ok();
+    return put.reply.status != ApiReply::Status::kThrew || escaped == put.invocation.arguments ||
+           !new_store_takes(put.invocation, escaped);
   }
 
   void try_family(KeyFamily& family) {

@@ -10,8 +10,6 @@ namespace causalcheck {
 namespace burst {
 namespace {
 
-constexpr std::uint32_t kClientsMax = 4;
-
 // With these, a burst that closes the store fits into one request.
 constexpr std::uint32_t kCallsBesideAClose = 120;
 constexpr std::size_t kClosesOfARun = 4;
@@ -260,7 +258,7 @@ class Bursts : ScriptDraws {
   }
 
   // More threads than cores overlap less, so most bursts have two.
-  const ClientId clients_ = std::min({draws.one_of<4>({2, 2, 3, 4}), kClientsMax, plan.clients});
+  const ClientId clients_ = std::min(draws.one_of<4>({2, 2, 3, 4}), plan.clients);
   const std::size_t calls_of_each_ = draws.one_of<4>({500, 500, 1000, 2000}) / clients_;
   bool counts_ = false;
 };
