@@ -35,6 +35,14 @@ std::vector<std::string> frame_lines(std::vector<std::string> frames) {
   return frames;
 }
 
+/// Where a long text departs from the right one, if both are cut to the same words.
+std::string hidden_difference(const Datum& result, const model::Mismatch& why) {
+  if (!why.right || !result.is_text() || brief_text(result) != brief_text(why.right->value))
+    return {};
+  const auto differs = std::ranges::mismatch(result.text(), why.right->value.text()).in1;
+  return "; they first differ at offset " + std::to_string(differs - result.text().begin());
+}
+
 std::string sentence_of_failure(const model::Failure& failure, const History& history) {
   const ApiCall& call = history.api_calls[failure.call];
   const std::string made = invocation_text(call.invocation);
@@ -51,13 +59,22 @@ std::string sentence_of_failure(const model::Failure& failure, const History& hi
   if (!failure.race.empty()) {
     return returned + ", and no order of the overlapping calls explains their results";
   }
-  if (why.detail.empty()) return returned + " instead of " + why.expected;
+  if (why.detail.empty())
+    return returned + " instead of " + why.expected + hidden_difference(call.reply.result, why);
   return returned + ", but " + why.detail;
 }
 
 bool has_unusual_text(const Datum& datum) {
   const auto is_plain = [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); };
   return datum.is_text() && !std::ranges::all_of(datum.text(), is_plain);
+}
+
+/// Whether the rejected result is the value of the putExpiring that it contradicts.
+bool shows_expiring_put(const model::Failure& failure, const History& history) {
+  if (!failure.mismatch.cause) return false;
+  const Invocation& cause = history.api_calls[*failure.mismatch.cause].invocation;
+  return cause.verb == ApiVerb::kPutExpiring &&
+         history.api_calls[failure.call].reply.result == cause.arguments.at(1);
 }
 
 /// The declaration that makes the failure legal, where a store may have meant it.
@@ -94,7 +111,11 @@ std::vector<std::string> advice_on(const model::Failure& failure, const History&
       advice.emplace_back(
           "the store is not disposable, so it got each key behind a prefix of 29 bytes");
     }
-  } else if (row.reach == ApiReach::kKey && has_unusual_text(call.invocation.arguments.at(0))) {
+  } else if (shows_expiring_put(failure, history)) {
+    advice.emplace_back(
+        "expiry may be a second late; if the store sweeps less often, shorten that for the test");
+  } else if (row.reach == ApiReach::kKey && history.faults.empty() &&
+             has_unusual_text(call.invocation.arguments.at(0))) {
     advice.emplace_back("if the store does not support such keys, declare keys: [\"plain\"]");
   }
   return advice;
