@@ -46,8 +46,8 @@ struct Cell {
   /// Overlapping writes left several versions, and a read of one does not rule out the others.
   bool is_unsettled = false;
   std::size_t prune_above = 32;  // versions: see VersionPruner
-  std::uint32_t updated_by =
-      0;  // of replicas: the bits of the sessions that have added to its value
+  /// With replicas: the bits of the sessions that have incremented it or appended to it.
+  std::uint32_t updated_by = 0;
 
   /// Whether a write without an answer may still land on it.
   [[nodiscard]] bool has_pending() const;
@@ -164,8 +164,7 @@ class KeyAccess {
   /// The key now has one of `versions`.
   void write(const Datum& key, std::span<const Version> versions);
   void write(const Datum& key, const Version& version) { write(key, {&version, 1}); }
-  /// This call increments or appends. Replicas may order a later write of another session before
-  /// it.
+  /// This call increments or appends, so replicas may apply it to a later write of another session.
   void note_update(const Datum& key);
 
  private:

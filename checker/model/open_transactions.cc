@@ -21,6 +21,17 @@ std::vector<const ApiCall*> earlier_steps(std::size_t call, const History& histo
   return {};
 }
 
+/// Whether `call` ends a transaction, but its client's link may have kept it from the store.
+bool may_leave_it_open(const ApiCall& call, const History& history) {
+  if (!ends_transaction(call.invocation.verb) || call.reply.is_ok() ||
+      call.reply.status == ApiReply::Status::kThrew)
+    return false;
+  return std::ranges::any_of(history.faults, [&](const FaultWindow& fault) {
+    return (fault.kind == "flip" || fault.kind == "partition") && fault.start < call.end &&
+           fault.end > call.start && std::ranges::count(history.clients, fault.target) > 0;
+  });
+}
+
 bool is_put_or_delete(ApiVerb verb) { return verb == ApiVerb::kPut || verb == ApiVerb::kDelete; }
 
 Datum as_batch_step(const Invocation& write) {
@@ -49,7 +60,7 @@ const ApiCall* call_beside_transaction(const History& history) {
   Position busy_until = 0;  // the end of the latest call
   bool was_inside = false;  // whether the previous call was made in a transaction
   for (const ApiCall& call : history.api_calls) {
-    if (row_of(call.invocation.verb).is_record()) continue;
+    if (row_of(call.invocation.verb).is_record() || may_leave_it_open(call, history)) continue;
     const auto ends_it = [&](const FaultWindow& fault) {
       return restarts_store(fault) && fault.end > began && fault.end < call.start;
     };

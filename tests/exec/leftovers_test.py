@@ -2,6 +2,7 @@
 
 import json
 import signal
+import sqlite3
 
 from tests.program import FIND_ONLY, SOURCE, ProgramTest
 
@@ -92,6 +93,36 @@ class Leftovers(ProgramTest):
         self.write("rows/" + b"mine".hex(), "1")
         self.assertIn("share their data", self.fuzz("plain", "--vary none --disposable"))
         self.assertEqual(self.rows(), ["mine"])
+
+    def test_a_shared_cache_is_not_filled(self):
+        self.write("cache.py", """
+from causalcheck import api
+rows = {"mine": "1"}
+def put(key, value):
+    rows[key] = value
+    if len(rows) > 300: open("evicted", "w").close()
+api.serve(lambda env: {"put": put, "get": rows.get, "delete": lambda key: rows.pop(key, None), "contract": {"capacity": 300}})
+""")
+        self.sh(f"causalcheck fuzz 'exec:python3 cache.py' --seed 1 --runs 400 --jobs 1 {FIND_ONLY}; test ! -e evicted")
+
+    def test_a_link_that_is_down_leaves_no_transaction_open(self):
+        self.write("sql.py", """
+import sqlite3
+from causalcheck import api
+def make(env):
+    db = sqlite3.connect("db", isolation_level=None, check_same_thread=False)
+    def ask(text, *values): return db.execute(text, values).fetchall()
+    ask("pragma synchronous = off"), ask("create table if not exists rows(k text primary key, v)")
+    verbs = {"put": lambda k, v: ask("replace into rows values(?, ?)", k, v), "delete": lambda k: ask("delete from rows where k = ?", k),
+             "get": lambda k: (ask("select v from rows where k = ?", k) or [[None]])[0][0]}
+    def begin():
+        ask("begin")
+        return {**verbs, "commit": lambda: ask("commit"), "rollback": lambda: ask("rollback")}
+    return {**verbs, "begin": begin, "close": db.close, "contract": {"persistent": True}}
+api.serve(make)
+""")
+        self.sh(f"causalcheck fuzz 'exec:python3 sql.py' --seed 1 --runs 150 --jobs 1 --faults flip --vary none {FIND_ONLY}")
+        self.assertEqual(sqlite3.connect(self.folder / "db").execute("select * from rows").fetchall(), [])
 
     def test_a_passing_refusal_is_no_limit(self):
         said = self.fuzz("busy-puts", "--vary keys,values")

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "harness/workload/table/argument_draws.h"
 #include "harness/workload/table/burst_draws.h"
 #include "harness/workload/table/network/network_offer.h"
 #include "harness/workload/table/offer.h"
@@ -24,6 +25,10 @@ void add_gaps_of_replicas(ApiMenu& menu) {
     if (contract.reads_own_writes && (updates || verb == ApiVerb::kDequeue)) {
       menu.pools.left_out["causal order of " + name] =
           "a result does not show which writes it reflects";
+    }
+    if (verb == ApiVerb::kOperation && contract.has_weak_operations()) {
+      menu.pools.left_out["convergence of operations"] =
+          "a result may reflect only some of the earlier calls";
     }
     if (!contract.reads_own_writes && verb == ApiVerb::kExpire) {
       menu.pools.left_out["effect of expire"] =
@@ -62,6 +67,12 @@ ApiMenu menu_of(TableOffer offer, const Declaration& declared, Pools pools) {
   const StoreAccess access = StoreAccess::recorded_in(menu.offer);
   menu.pools.moves_clock = menu.pools.moves_clock && access.is_owned;
   menu.pools.left_out.merge(access.other_gaps());
+  if (menu.contract.capacity && !access.is_owned && !access.is_alone) {
+    // Filling a shared cache would evict the entries of others.
+    const double share = std::min(*menu.contract.capacity / 8, static_cast<double>(kManyKeysMax));
+    menu.pools.keys_max = std::max(kFewKeysMax, static_cast<std::size_t>(share));
+    menu.pools.has_long_lists = false;
+  }
   for (Invocation& method : methods_in(menu.offer)) {
     if (const char* const obstacle = access.obstacle_to(method)) {
       menu.pools.left_out[method.method()] = obstacle + ("; " + access.remedy());

@@ -18,6 +18,21 @@ constexpr FaultSet kOnlyOfWrites{FaultKind::kLateRequest, FaultKind::kDuplicate}
 constexpr std::uint32_t kDrawsOfACut = 32;
 constexpr std::size_t kKeysReadBackMax = 48;
 
+/// Makes each transaction wait until the links are up again. Otherwise its commit might never
+/// arrive, and later calls would run inside it.
+void await_links_before_transactions(CallScript& script) {
+  constexpr std::uint32_t kLinkFaultUsMax = 3000;  // of a flip or a partition of a client
+  const auto is_of_link = [](const auto& fault) {
+    return fault.kind == FaultKind::kFlip || fault.kind == FaultKind::kPartition;
+  };
+  bool may_be_down = false;
+  for (ScriptEntry& entry : script) {
+    if (entry.invocation.verb == ApiVerb::kBegin && std::exchange(may_be_down, false))
+      entry.delays.pause_us = kLinkFaultUsMax;
+    may_be_down = may_be_down || std::ranges::any_of(entry.faults, is_of_link);
+  }
+}
+
 }  // namespace
 
 FaultDraws::FaultDraws(ShapeDraws& draws, const ApiMenu& menu, Plan& plan)
@@ -174,6 +189,7 @@ void FaultDraws::read_back() {
 void FaultDraws::finish() {
   if (short_.contains(FaultKind::kRestartClient)) restart_clients(menu_.contract, plan_);
   if (has_long_faults()) pace();
+  await_links_before_transactions(plan_.script);
   plan_.faults = names_of(faults_in(plan_.script) | kinds_of_long_faults(plan_));
 }
 
