@@ -44,6 +44,17 @@ class Nodes(ProgramTest):
         self.fuzz("'exec:node node.js'", 0, f"--faults crash {FIND_ONLY}")
         self.assertIn("the index is gone", self.fuzz("'exec:node node.js bug'", 1, f"--faults crash {FIND_ONLY}"))
 
+    def test_a_dequeue_has_to_finish_after_a_restart(self):
+        self.write("queue.js", f"""const {{serve, Rejected}} = require('{SOURCE}/libraries/node/api');
+        serve((env) => env.nodes(2, (node) => {{
+          const hangs = node.kept.jobs && process.argv[2], jobs = node.kept.jobs ??= [];
+          const served = (verb) => (value) => {{ if (node.id) throw new Rejected(); return verb(value); }};
+          node.onMessage(() => {{}});
+          return {{enqueue: served((value) => void jobs.push(value)), dequeue: served(() => (hangs ? new Promise(() => {{}}) : jobs.shift()))}};
+        }}, {{consistency: 'linearizable'}}), {{disposable: true}});""")
+        self.fuzz("'exec:node queue.js'", 0, f"--faults crash {FIND_ONLY}")
+        self.assertIn("dequeue() at n0 does not finish", self.fuzz("'exec:node queue.js bug'", 1, f"--faults crash {FIND_ONLY}"))
+
     def test_a_queue_has_to_deliver_again_what_was_not_acknowledged(self):
         self.fuzz(replicas("jobs"), 0)
         for bug in "never-redelivers", "drops-nacked":

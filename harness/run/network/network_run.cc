@@ -299,13 +299,15 @@ class NetworkScript {
     });
   }
 
-  /// One call of each other method of a map that has been left without an answer.
+  /// One call of each other method of a map or a queue that has been left without an answer.
   std::vector<Invocation> unanswered_methods() {
     std::vector<Invocation> methods;
     for (const ApiCall& call : calls()) {
-      const Invocation& made = call.invocation;
-      const bool is_other = row_of(made.verb).is_on_map() && made.on.is_null() &&
-                            made.verb != ApiVerb::kPut && made.verb != ApiVerb::kGet;
+      Invocation made = call.invocation;
+      if (made.verb == ApiVerb::kDrain) made = {ApiVerb::kDequeue};
+      const bool is_other = (row_of(made.verb).is_on_map() || made.verb == ApiVerb::kDequeue) &&
+                            made.on.is_null() && made.verb != ApiVerb::kPut &&
+                            made.verb != ApiVerb::kGet;
       const auto is_alike = [&made](const Invocation& one) {
         return one.method() == made.method();
       };
