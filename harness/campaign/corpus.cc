@@ -29,6 +29,7 @@
 #include "harness/support/text/hex_hash.h"
 #include "harness/workload/plan/plan_file.h"
 #include "harness/workload/plan/script_rules.h"
+#include "harness/workload/table/offer.h"
 
 namespace causalcheck {
 namespace {
@@ -264,12 +265,24 @@ void read_sync_entry(const JsonNode& json, CorpusEntry& entry) {
   json["environment"].read(entry.plan.environment);
 }
 
-/// Null if the failure has no history, in memory or in its artifact.
-Datum choices_in_run_of(const FoundViolation& found) {
-  if (found.plan_run) return offer_in(found.plan_run->history).options;
+/// Empty if the failure has no history, in memory or in its artifact.
+TableOffer offer_in_run_of(const FoundViolation& found) {
+  if (found.plan_run) return offer_in(found.plan_run->history);
   if (found.folder.empty()) return {};
   const Attempt<HistoryFile> file = read_history(found.folder + '/' + kHistoryFile);
-  return file ? offer_in(file->history).options : Datum();
+  return file ? offer_in(file->history) : TableOffer();
+}
+
+/// A bare verb is the table's first way of it, which may be another one later.
+void name_ways(const TableOffer& offer, CallScript& script) {
+  const std::vector<Invocation> methods = methods_in(offer);
+  for (ScriptEntry& entry : script) {
+    Invocation& call = entry.invocation;
+    if (entry.is(Verb::kInvoke) && call.way.empty() && call.on.is_null() &&
+        std::ranges::count(methods, call.verb, &Invocation::verb) > 1) {
+      call.way = std::ranges::find(methods, call.verb, &Invocation::verb)->way;
+    }
+  }
 }
 
 }  // namespace
@@ -455,7 +468,11 @@ std::vector<CorpusEntry> corpus_entries(const CampaignOptions& options,
                       options.grounding,
                       found.plan,
                       found.plan_run};
-    if (is_of_api(entry.plan.script)) entry.choices = choices_in_run_of(found);
+    if (is_of_api(entry.plan.script)) {
+      const TableOffer offer = offer_in_run_of(found);
+      entry.choices = offer.options;
+      name_ways(offer, entry.plan.script);
+    }
     if (!entry.plan.script.empty()) entry.run.reset();
     if (entry.run) entry.run->header.config.clear();  // the plan again
     if (!found.sync_plan.empty()) {

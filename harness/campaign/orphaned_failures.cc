@@ -145,9 +145,48 @@ bool has_become_cases(const std::string& name, const std::string& own, const fs:
   const std::string_view rest = std::string_view(own).substr(name.size());
   const std::size_t file_end = name.find(" > ");
   if (file_end == name.npos) return rest.starts_with('[') || rest.starts_with('/');
-
   const Attempt<std::string> text = read_file(package / name.substr(0, file_end));
   return text && !has_literal(*text, name.substr(name.rfind(" > ") + 3));
+}
+
+/// Whether `own` is the test `name` inside a new suite or class of the same file.
+bool is_wrapped(const std::string& name, const std::string& own, const fs::path& package) {
+  const std::string separator = name.find(".py::") == name.npos ? " > " : "::";
+  const std::size_t file_end = name.find(separator);
+  if (file_end == name.npos || !own.starts_with(name.substr(0, file_end + separator.size())))
+    return false;
+  const std::string last = name.substr(name.rfind(separator) + separator.size());
+  const Attempt<std::string> text = read_file(package / name.substr(0, file_end));
+  if (!text || !own.ends_with(separator + last)) return false;
+  // Two tests of one name in different suites would both be in the source.
+  const std::string word = last.substr(0, last.find('['));
+  const auto is_once = [&text](const std::string& spelt) {
+    return text->find(spelt) != text->npos && text->find(spelt) == text->rfind(spelt);
+  };
+  return own.size() > name.size() &&
+         (separator == "::" ? is_once("def " + word + '(')
+                            : is_once('\'' + word + '\'') != is_once('"' + word + '"'));
+}
+
+/// Whether `name` and `own` are cases of one function, and only that of `own` is in the sources.
+bool is_renamed_case(const std::string& name, const std::string& own, const fs::path& package) {
+  const std::size_t file_end = name.find("::");
+  const std::size_t at = name.find_first_of("[/", file_end == name.npos ? 0 : file_end);
+  if (at == name.npos || name.find(" > ") != name.npos || !own.starts_with(name.substr(0, at + 1)))
+    return false;
+  // Empty unless it is a plain word, since runners number and escape other names.
+  const auto case_of = [at](const std::string& test) {
+    const std::string word = test.substr(at + 1, test.find(']', at) - at - 1);
+    return std::ranges::all_of(word, [](unsigned char c) { return std::isalpha(c) != 0; }) ? word
+                                                                                           : "";
+  };
+  const auto is_quoted = [&package](const std::string& word) {
+    const std::set<std::string> extensions{".py", ".go", ".rs"};
+    return may_be_in_sources(package, extensions, {'"' + word + '"'}) ||
+           may_be_in_sources(package, extensions, {'\'' + word + '\''});
+  };
+  return !case_of(name).empty() && !case_of(own).empty() && is_quoted(case_of(own)) &&
+         !is_quoted(case_of(name));
 }
 
 std::set<std::string> folders_in(const fs::path& corpus) {
@@ -192,9 +231,15 @@ std::string orphaned_failures_text(const NamedTest& test, const std::string& lan
     if (name.empty()) continue;
     if (!may_be_a_test(name, places.package())) {
       warn(folder, fmt::format("belong to no test, since \"{}\" was not found", visible(name)));
-    } else if (has_become_cases(name, test.name, places.package())) {
+    } else if (has_become_cases(name, test.name, places.package()) ||
+               is_wrapped(name, test.name, places.package()) ||
+               is_renamed_case(name, test.name, places.package())) {
       warn(folder, fmt::format("run only in a test with the very name \"{}\"", visible(name)));
     }
+  }
+  for (const std::string& folder : folders_in(own.front())) {
+    if (std::error_code error; fs::is_directory(folder, error))
+      warn(folder, "lie one folder too deep");
   }
   for (const std::string& folder : folders_above(test.name, places.package()))
     warn(folder, "lie outside the package of this test");

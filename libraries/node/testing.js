@@ -68,7 +68,9 @@ function flagsOf(options) {
     const flag = `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
     return value === true ? flag : `${flag}=${value}`;
   });
-  return [...flags, ...options.flags ?? []];
+  // Only a claim on the command line makes the verdict unknown if no run checks it.
+  const own = options.flags ?? [], names = options.claims?.length && !own.some((flag) => /^--claim(=|$)/.test(flag));
+  return [...flags, ...(names ? [`--claim=${options.claims}`] : []), ...own];
 }
 
 /** @param {Test} test @param {TestOptions} options */

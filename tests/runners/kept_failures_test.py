@@ -70,6 +70,42 @@ class InAWorkspace(NodeProject):
         self.assertRegex(self.sh(RUN, FIXED="1"), r"packages/kv/causalcheck-corpus/\S* lie outside the package")
 
 
+class InPytest(ProjectTest):
+    TEST = """
+import pytest
+from causalcheck.testing import store_test
+def table(rows):
+    return {"put": rows.__setitem__, "get": {"peek": lambda key: rows.get(key) and "wrong", "get": rows.get}, "contract": {"evicts": False}}
+if True:
+    @pytest.mark.parametrize("engine", ["disk", "memory"])
+    @store_test(disposable=True, seed=1, runs=10)
+    def test_rows(env, engine): return table({})
+"""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.needs(shutil.which("pytest"), "pytest")
+        self.env["PYTHONPATH"] = str(SOURCE / "libraries/python")
+        self.write("pyproject.toml", "")
+        self.write("test_kv.py", self.TEST)
+        self.sh(line_after("Keep", self.sh("pytest -k disk", 1)) + "; rm -r causalcheck-out")
+
+    def test_it_keeps_the_way_that_failed(self) -> None:
+        self.write("test_kv.py", self.TEST.replace('{"peek"', '{"get": None, "peek"'))
+        self.assertIn("no new seed ran", self.sh("pytest -k disk", 1))
+
+    def test_it_is_named_in_a_new_class_or_case(self) -> None:
+        fixed = self.TEST.replace(' and "wrong"', "")
+        for test, warns in ((fixed, False), (fixed.replace('"disk"', '"file"'), True),
+                            (fixed.replace("if True", "class TestRows").replace("(env,", "(self, env,"), True)):
+            self.write("test_kv.py", test)
+            self.assertEqual("run only in a test with the very name" in self.sh("pytest"), warns)
+
+    def test_a_claim_that_no_run_checks_is_unknown(self) -> None:
+        self.write("test_kv.py", self.TEST.replace(' and "wrong"', "").replace("runs=10", 'runs=10, claims=["serializable"]'))
+        self.assertRegex(self.sh("pytest -k memory", 1), "unknown.*serializable")
+
+
 class OnTheCommandLine(NodeProject):
     def test_a_corpus_follows_its_checkout_and_is_not_skipped_in_silence(self) -> None:
         self.write("a.js", f"require('causalcheck/api').serve({TABLE});")
