@@ -210,6 +210,7 @@ causalcheck_add_library(
     run/checked_in.h
     run/coverage.cc run/coverage.h
     run/decided_calls.cc run/decided_calls.h
+    run/run_gaps.cc run/run_gaps.h
     run/fresh_name.cc run/fresh_name.h
     run/inconclusive.cc run/inconclusive.h
     run/interrupted.h

@@ -46,7 +46,7 @@ bool is_of_library(ApiVerb verb) {
 std::string why_undecided(const Coverage& coverage, const std::string& method) {
   const ApiVerb verb = verb_of_method(method);
   if (verb == ApiVerb::kClose) return "not called; concurrent_close needs close in the table";
-  if (verb == ApiVerb::kResume) return "not called; a resumable watch has to notify revisions";
+  if (verb == ApiVerb::kResume) return "no call succeeded; it needs notifications with revisions";
   if (count_of_method(coverage.api_calls, method) == 0) return "offered, but no call succeeded";
   if (opens_watch(verb)) return "opened, but no notification came";
   if (row_of(verb).opens_handle()) return "opened, but no read of it had a result to check";
@@ -57,7 +57,7 @@ std::string why_undecided(const Coverage& coverage, const std::string& method) {
 /// A promise that the store does not make is worth a hint, but is no gap.
 bool is_only_a_hint(const std::string& what) {
   return what == "which keys are evicted" || what == "removal of the data of operations" ||
-         what == "duplicates after a fault" ||
+         what == "duplicates after a fault" || what == "faults during an upgrade" ||
          what == "order, gaps and duplicates of notifications" || what == kDeathsInCalls;
 }
 

@@ -73,6 +73,10 @@ Coverage offered_by(Backend& backend, const CampaignOptions& options) {
     coverage.merge({.is_strict = gaps.is_strict, .untested = gaps.untested});
     if (powers.api == nullptr) add_ignored_methods(*program, coverage);
   }
+  if (faults_of(options.plan.faults).contains(FaultKind::kUpgrade)) {
+    coverage.left_out["faults during an upgrade"] =
+        "none falls inside the first open of the new version";
+  }
   if (asks_for_turns(options.plan.environment) &&
       powers.declared.execution == Execution::kThreads) {
     coverage.left_out["threads in turns"] = fmt::format(

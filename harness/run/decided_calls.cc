@@ -10,6 +10,7 @@
 
 #include "checker/explain/model_counterexample.h"
 #include "checker/visible.h"
+#include "harness/run/run_gaps.h"
 #include "harness/workload/table/offer.h"
 
 namespace causalcheck {
@@ -62,55 +63,6 @@ void count_by_fault(const History& history, RunResult& result) {
   }
 }
 
-/// The model takes a bare key wherever it takes a pair, and then checks no value.
-void note_bare_keys(const ApiCall& call, Coverage& coverage) {
-  const ApiVerb verb = call.invocation.verb;
-  if (verb != ApiVerb::kEntries && row_of(verb).group != ApiGroup::kMove) return;
-  const Datum& row = verb == ApiVerb::kEntries ? call.reply.result.at(0) : call.reply.result;
-  if (!row.is_text() && !row.is_number()) return;
-  coverage.left_out.try_emplace("the values of " + call.invocation.method(),
-                                "it returned keys alone; return [key, value] pairs");
-}
-
-/// An error is allowed after a fault, and so would hide a lost value for good. This notes a key
-/// whose last two reads have raised one outside any fault, while other keys could be read.
-void note_unreadable_keys(const History& history, Coverage& coverage) {
-  const auto is_of_disk = [](const FaultWindow& fault) {
-    return fault.kind == "io-error" || fault.kind == "corruption";
-  };
-  if (history.faults.empty() || is_on_network(history) ||
-      std::ranges::any_of(history.faults, is_of_disk))
-    return;
-  struct Errors {
-    const ApiCall* first = nullptr;
-    const ApiCall* last = nullptr;
-  };
-  std::map<std::pair<Datum, Datum>, Errors> by_key;
-  Position last_success = 0;
-  for (const ApiCall& call : history.api_calls) {
-    if (call.invocation.verb != ApiVerb::kGet || call.invocation.on.is_number()) continue;
-    const std::pair key(call.invocation.on, call.invocation.arguments.at(0));
-    const auto overlaps = [&call](const FaultWindow& fault) {
-      return fault.start < call.end && fault.end > call.start;
-    };
-    if (call.reply.is_ok()) {
-      by_key.erase(key);
-      last_success = call.start;
-    } else if (call.reply.status == ApiReply::Status::kThrew &&
-               std::ranges::none_of(history.faults, overlaps)) {
-      Errors& errors = by_key[key];
-      (errors.first == nullptr ? errors.first : errors.last) = &call;
-    }
-  }
-  for (const auto& [key, errors] : by_key) {
-    if (errors.last == nullptr || last_success < errors.first->end) continue;
-    coverage.left_out.try_emplace(
-        "unreadable keys",
-        "they may be lost, since get kept raising an error after a fault had ended: " +
-            visible(errors.last->reply.result.text()));
-  }
-}
-
 void count_by_method(const History& history, const Report& report, Coverage& coverage) {
   struct Tally {
     std::uint64_t succeeded = 0;
@@ -128,7 +80,6 @@ void count_by_method(const History& history, const Report& report, Coverage& cov
       coverage.api_errors[made.method()].merge({1, visible(call.reply.result.text())});
     }
     if (!call.reply.is_ok()) continue;
-    note_bare_keys(call, coverage);
     Tally& tally =
         tallies[{made.verb, made.verb == ApiVerb::kReopen ? std::string_view() : made.way}];
     ++tally.succeeded;
@@ -182,11 +133,7 @@ void count_decided(const History& history, const TableOffer& offer, RunResult& r
     count_plain_calls(history, offer, result.coverage);
   } else {
     count_by_method(history, result.report, result.coverage);
-    note_unreadable_keys(history, result.coverage);
-    if (offer.contract.delivers_once && !history.faults.empty()) {
-      result.coverage.left_out.try_emplace("duplicates after a fault",
-                                           "from then on any message may come again");
-    }
+    note_run_gaps(history, offer, result.coverage);
     chosen = history.api_calls.front().invocation.arguments.at(0);
   }
   std::map<std::string, Datum> options;

@@ -122,9 +122,16 @@ class Gaps(AimedRunsTest):
         queue = ("enqueue: (v) => map.set(v), dequeue: () => [...map.keys()].slice(0, 1).map((value) => map.delete(value) && {value})[0], "
                  "ack() {}, put: undefined, get: undefined, contract: {redelivery_ms: 30}")
         watch = "watch: () => () => {}, contract: {evicts: false, lag_ms: 1, watch: ['resumable']}"
-        for verbs, gap in (queue, "redelivery_ms"), ("contract: {capacity: 5000, eviction: 'lru'}", "a-full-cache"), (watch, "resume"):
+        for verbs, gap in (queue, "redelivery_ms"), ("contract: {capacity: 5000, eviction: 'lru'}", "a-full-cache"), (watch, "resume"), (
+                "invariant: () => ['the index is wrong']", "the-result-of-invariant"):
             with self.subTest(gap):
                 self.assertIn(f'"{gap}"', self.fuzz(self.table(verbs), "--runs 20 --strict", 2)["why"])
+
+    def test_writes_that_never_commit_are_a_gap(self) -> None:
+        transact = ("async transact(steps) { await null; if (%s && steps.some((one) => one.op !== 'get')) refuse(); "
+                    "return steps.map(({op, key, value}) => (op === 'get' ? map.get(key) : void (op === 'put' ? map.set(key, value) : map.delete(key)))); }")
+        self.fuzz(self.table(transact % "false"), "--runs 40 --claim serializable --strict")
+        self.assertIn("transactions-that-write", self.fuzz(self.table(transact % "true"), "--runs 40 --claim serializable --strict", 2)["why"])
 
     def test_a_key_that_stays_unreadable_after_a_fault_is_a_gap(self) -> None:
         self.env["PYTHONPATH"] = str(SOURCE / "libraries/python")
@@ -149,6 +156,19 @@ class Advice(AimedRunsTest):
         for language, line in (("node", "untested: ['has', 'long-values']"), ("python", 'untested=["has", "long-values"]'),
                                ("go", 'Untested: []string{"has", "long-values"}'), ("rust", '.untested(&["has", "long-values"])')):
             self.assertIn(f"\n  {line}\n", self.said(language, "--runs 2 --strict --untested has", 2))
+
+    def test_long_values_that_look_alike_are_told_apart(self) -> None:
+        store = self.table("put: (k, v) => map.set(k, v.length > 200 ? v.slice(0, 200) + v.slice(200).toUpperCase() : v)")
+        self.assertIn("they first differ at offset 200", self.fuzz(store, "--runs 100", 1)["violations"][0]["sentence"])
+
+    def test_a_late_sweep_is_named(self) -> None:
+        self.write("sweep.js", f"""require('{SOURCE}/libraries/node/api').serve(() => {{
+          const map = new Map(), sweep = setInterval(() => map.forEach(([, end], k) => end <= Date.now() && map.delete(k)), Number(process.argv[2]));
+          return {{put: (k, v) => map.set(k, [v, Infinity]), putExpiring: (k, v, ms) => map.set(k, [v, Date.now() + ms]),
+                  get: (k) => map.get(k)?.[0], close: () => clearInterval(sweep)}};
+        }}, {{disposable: true, clock: true}});""")
+        self.assertIn("if the store sweeps less often", self.fuzz("sweep.js 60000", "--runs 300", 1)["violations"][0]["counterexample"])
+        self.fuzz("sweep.js 500", "--runs 100")
 
     def test_an_undeclared_gap_is_a_warning(self) -> None:
         self.table(LIMITED % 5000)

@@ -10,7 +10,6 @@
 #include "harness/support/secrets.h"
 
 namespace causalcheck {
-namespace {}  // namespace
 
 bool ChildEnd::is_from_outside() const {
   constexpr int kShellSignalBase = 128;

@@ -16,7 +16,7 @@ std::vector<Datum> numbers(std::initializer_list<double> values) {
 }
 
 std::vector<Datum> unusual_texts() {
-  std::vector<Datum> texts{"",    "0",    "null", "false", R"({"a":1})", R"("q")",
+  std::vector<Datum> texts{"",    "0",    "null", "false", R"({"A":1})", R"("q")",
                            " x ", "a\nb", "a\\b", "it's",  "a:b",        "\u00e9\u65e5\U0001F600"};
   for (const std::size_t bytes : {255U, 256U, 1000U, 4096U, 70'000U}) {
     texts.emplace_back(std::to_string(bytes).append(bytes, 'x').substr(0, bytes));

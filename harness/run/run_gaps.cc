@@ -1,0 +1,108 @@
+#include "harness/run/run_gaps.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "checker/visible.h"
+
+namespace causalcheck {
+namespace {
+
+/// The model takes a bare key wherever it takes a pair, and then checks no value.
+void note_bare_keys(const ApiCall& call, Coverage& coverage) {
+  const ApiVerb verb = call.invocation.verb;
+  if (verb != ApiVerb::kEntries && row_of(verb).group != ApiGroup::kMove) return;
+  const Datum& row = verb == ApiVerb::kEntries ? call.reply.result.at(0) : call.reply.result;
+  if (!row.is_text() && !row.is_number()) return;
+  coverage.left_out.try_emplace("the values of " + call.invocation.method(),
+                                "it returned keys alone; return [key, value] pairs");
+}
+
+/// A list of problems, or an error that is returned, passes for success.
+void note_ignored_invariant(const ApiCall& call, Coverage& coverage) {
+  const Datum& result = call.reply.result;
+  if (call.invocation.verb != ApiVerb::kInvariant || result["$"] == "undefined" ||
+      (result.items().empty() && result.members().empty()))
+    return;
+  coverage.left_out.try_emplace(
+      "the result of invariant",
+      "it returned " + brief_text(result) + ", and only false or a string fails");
+}
+
+/// An error is allowed after a fault, and so would hide a lost value for good. This notes a key
+/// whose last two reads have raised one outside any fault, while other keys could be read.
+void note_unreadable_keys(const History& history, Coverage& coverage) {
+  const auto is_of_disk = [](const FaultWindow& fault) {
+    return fault.kind == "io-error" || fault.kind == "corruption";
+  };
+  if (history.faults.empty() || is_on_network(history) ||
+      std::ranges::any_of(history.faults, is_of_disk))
+    return;
+  struct Errors {
+    const ApiCall* first = nullptr;
+    const ApiCall* last = nullptr;
+  };
+  std::map<std::pair<Datum, Datum>, Errors> by_key;
+  Position last_success = 0;
+  for (const ApiCall& call : history.api_calls) {
+    if (call.invocation.verb != ApiVerb::kGet || call.invocation.on.is_number()) continue;
+    const std::pair key(call.invocation.on, call.invocation.arguments.at(0));
+    const auto overlaps = [&call](const FaultWindow& fault) {
+      return fault.start < call.end && fault.end > call.start;
+    };
+    if (call.reply.is_ok()) {
+      by_key.erase(key);
+      last_success = call.start;
+    } else if (call.reply.status == ApiReply::Status::kThrew &&
+               std::ranges::none_of(history.faults, overlaps)) {
+      Errors& errors = by_key[key];
+      (errors.first == nullptr ? errors.first : errors.last) = &call;
+    }
+  }
+  for (const auto& [key, errors] : by_key) {
+    if (errors.last == nullptr || last_success < errors.first->end) continue;
+    coverage.left_out.try_emplace(
+        "unreadable keys",
+        "they may be lost, since get kept raising an error after a fault had ended: " +
+            visible(errors.last->reply.result.text()));
+  }
+}
+
+/// A store that refuses every transaction with a write keeps any isolation level.
+void note_refused_writers(const History& history, Coverage& coverage) {
+  constexpr int kRefusalsOfNoChance = 20;
+  const auto writes = [](const Datum& step) { return step["op"] != "get" && step["op"] != "scan"; };
+  int refusals = 0;
+  for (const ApiCall& call : history.api_calls) {
+    if (call.invocation.verb != ApiVerb::kTransact ||
+        std::ranges::none_of(call.invocation.arguments.at(0).items(), writes))
+      continue;
+    if (call.reply.status != ApiReply::Status::kRejected) return;
+    ++refusals;
+  }
+  if (refusals >= kRefusalsOfNoChance && history.faults.empty()) {
+    coverage.left_out.try_emplace("transactions that write",
+                                  "the store refused all those of a run");
+  }
+}
+
+}  // namespace
+
+void note_run_gaps(const History& history, const TableOffer& offer, Coverage& coverage) {
+  for (const ApiCall& call : history.api_calls) {
+    const bool is_of_snapshot =
+        call.invocation.on.is_number() && row_of(call.invocation.verb).is_on_map();
+    if (!call.reply.is_ok() || is_of_snapshot) continue;
+    note_bare_keys(call, coverage);
+    note_ignored_invariant(call, coverage);
+  }
+  note_unreadable_keys(history, coverage);
+  note_refused_writers(history, coverage);
+  if (offer.contract.delivers_once && !history.faults.empty()) {
+    coverage.left_out.try_emplace("duplicates after a fault",
+                                  "from then on any message may come again");
+  }
+}
+
+}  // namespace causalcheck
