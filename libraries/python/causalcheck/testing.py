@@ -183,7 +183,7 @@ def store_test(
     table = {"claims": claims, "folder": folder, "simulate": simulate, "threads": threads, "clock": clock, "disposable": disposable}
     options = {**declaration, **{name: value for name, value in table.items() if value not in (None, False)}}
     if claims and not any(flag.split("=")[0] == "--claim" for flag in flags):
-        campaign["claim"] = claims  # only a claim on the command line makes the verdict unknown if no run checks it
+        campaign["claim"] = ",".join(claims)  # only a claim on the command line makes the verdict unknown if no run checks it
     if simulate:  # otherwise the adapter would restart itself to fix the order of sets
         campaign["env"] = "PYTHONHASHSEED=" + (os.environ.get("PYTHONHASHSEED") or "0")
     decorate: Callable[..., Callable[..., Any]] = functools.partial(_as_test, flags=[*_flags_of(campaign), *flags], options=options)
