@@ -89,10 +89,6 @@ bool may_refuse(std::size_t index, const History& history) {
            follows_failed_step(index, history)));
 }
 
-bool harms_disk(const FaultWindow& fault) {
-  return fault.kind == "io-error" || fault.kind == "corruption";
-}
-
 /// Whether a fault may have given the store's code a reason to stop between `from` and `to`. The
 /// fault of a disk or a node leaves damage behind, but that of a request or a client does not.
 bool may_give_up(Position from, Position to, const History& history, bool is_in_folder) {
@@ -136,6 +132,10 @@ bool is_doubtful_panic(const ApiCall& call, const History& history) {
 }
 
 }  // namespace
+
+bool harms_disk(const FaultWindow& fault) {
+  return fault.kind == "io-error" || fault.kind == "corruption";
+}
 
 bool meets_closed_store(std::size_t index, const History& history) {
   const ApiCall& call = history.api_calls[index];

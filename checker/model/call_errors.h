@@ -29,4 +29,7 @@ inline constexpr std::size_t kUsualListMax = 1200;
 /// since.
 [[nodiscard]] bool meets_closed_store(std::size_t index, const History& history);
 
+/// Whether `fault` makes file calls fail, or damages a file.
+[[nodiscard]] bool harms_disk(const FaultWindow& fault);
+
 }  // namespace causalcheck::model

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "checker/model/call_errors.h"
 #include "checker/visible.h"
 
 namespace causalcheck {
@@ -33,11 +34,8 @@ void note_ignored_invariant(const ApiCall& call, Coverage& coverage) {
 /// An error is allowed after a fault, and so would hide a lost value for good. This notes a key
 /// whose last two reads have raised one outside any fault, while other keys could be read.
 void note_unreadable_keys(const History& history, Coverage& coverage) {
-  const auto is_of_disk = [](const FaultWindow& fault) {
-    return fault.kind == "io-error" || fault.kind == "corruption";
-  };
   if (history.faults.empty() || is_on_network(history) ||
-      std::ranges::any_of(history.faults, is_of_disk))
+      std::ranges::any_of(history.faults, &model::harms_disk))
     return;
   struct Errors {
     const ApiCall* first = nullptr;

@@ -32,7 +32,7 @@ class Nodes(ProgramTest):
                 self.assertNotIn("does not repeat", said)
                 self.fuzz(replicas(kind, bug), 1)
 
-    def test_an_invariant_may_throw_after_a_fault(self):
+    def test_no_fault_excuses_an_invariant_that_throws(self):
         self.write("node.js", f"""require('{SOURCE}/libraries/node/api').serve((env) => env.nodes(2, (node) => {{
           const rows = node.kept, isRestarted = Object.keys(rows).length > 0;
           const merge = (key, row) => {{ if (!(rows[key]?.[0] >= row[0])) rows[key] = row; }};

@@ -303,6 +303,7 @@ class NetworkScript {
   std::vector<Invocation> unanswered_methods() {
     std::vector<Invocation> methods;
     for (const ApiCall& call : calls()) {
+      if (!is_silent(call)) continue;
       Invocation made = call.invocation;
       if (made.verb == ApiVerb::kDrain) made = {ApiVerb::kDequeue};
       const bool is_other = (row_of(made.verb).is_on_map() || made.verb == ApiVerb::kDequeue) &&
@@ -311,7 +312,7 @@ class NetworkScript {
       const auto is_alike = [&made](const Invocation& one) {
         return one.method() == made.method();
       };
-      if (is_other && is_silent(call) && std::ranges::none_of(methods, is_alike)) {
+      if (is_other && std::ranges::none_of(methods, is_alike)) {
         methods.push_back(made);
       }
     }

@@ -6,6 +6,7 @@
 
 #include "harness/workload/table/argument_draws.h"
 #include "harness/workload/table/burst_draws.h"
+#include "harness/workload/table/call_draws.h"
 #include "harness/workload/table/network/network_offer.h"
 #include "harness/workload/table/offer.h"
 #include "harness/workload/table/store_access.h"
@@ -48,7 +49,7 @@ void add_gaps_of_replicas(ApiMenu& menu) {
 /// Names the promises of the contract that no script can put to the test.
 void add_unreachable_promises(ApiMenu& menu) {
   const model::Contract& contract = menu.contract;
-  const bool dequeues = std::ranges::count(menu.methods, ApiVerb::kDequeue, &Invocation::verb) > 0;
+  const bool dequeues = menu_has(menu, ApiVerb::kDequeue);
   if (dequeues && contract.redelivery_ms > 0 && !menu.offer.moves_clock && !menu.offer.network) {
     menu.pools.left_out["redelivery_ms"] =
         "if the queue reads the time in this process, set the option clock";
