@@ -383,6 +383,8 @@ NetworkRun run_on_network(const CallScript& script, OffersApi& api, History open
 }
 
 std::string unrepeatable_node(const History& first, const History& second) {
+  // A process that ends while its nodes start leaves no calls, not even the opening.
+  if (first.api_calls.empty() || second.api_calls.empty()) return {};
   const auto sends_of = [](const History& history) {
     std::vector<NetworkEvent> sends = history.network_events;
     std::erase_if(

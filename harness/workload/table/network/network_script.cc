@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "checker/model/models.h"
+#include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/split_mix.h"
 #include "harness/workload/table/arguments.h"
 #include "harness/workload/table/call_draws.h"
