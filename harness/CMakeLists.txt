@@ -210,6 +210,7 @@ causalcheck_add_library(
     run/checked_in.h
     run/coverage.cc run/coverage.h
     run/decided_calls.cc run/decided_calls.h
+    run/failed_calls.cc run/failed_calls.h
     run/run_gaps.cc run/run_gaps.h
     run/fresh_name.cc run/fresh_name.h
     run/inconclusive.cc run/inconclusive.h
@@ -235,6 +236,7 @@ causalcheck_add_library(
     run/run_nodes.cc
     run/network/change_text.cc run/network/change_text.h
     run/network/network_driver.cc run/network/network_driver.h
+    run/network/network_ending.cc run/network/network_ending.h
     run/network/network_run.cc run/network/network_run.h
     run/record/call_groups.cc run/record/call_groups.h
     run/record/call_session.cc run/record/call_session.h
@@ -406,6 +408,7 @@ causalcheck_add_library(
     workload/plan/variety.cc workload/plan/variety.h
     workload/survey/api_survey.cc workload/survey/api_survey.h
     workload/survey/capacity.cc workload/survey/capacity.h
+    workload/survey/checked_trials.cc workload/survey/checked_trials.h
     workload/survey/legal_variation.cc workload/survey/legal_variation.h
     workload/survey/network_pace.cc workload/survey/network_pace.h
     workload/survey/store_limits.cc workload/survey/store_limits.h
@@ -424,11 +427,12 @@ causalcheck_add_library(
     workload/table/life_draws.cc workload/table/life_draws.h
     workload/table/burst_draws.cc workload/table/burst_draws.h
     workload/table/foreign_data.cc workload/table/foreign_data.h
+    workload/table/gap_table.cc workload/table/gap_table.h
+    workload/table/handle_draws.cc workload/table/handle_draws.h
     workload/table/leftovers.cc workload/table/leftovers.h
     workload/table/method_draws.cc workload/table/method_draws.h
     workload/table/network/network_draws.cc workload/table/network/network_draws.h
     workload/table/network/network_offer.cc workload/table/network/network_offer.h
-    workload/table/network/network_script.cc workload/table/network/network_script.h
     workload/table/probing_calls.cc workload/table/probing_calls.h
     workload/table/offer.cc workload/table/offer.h
     workload/table/plain_calls.cc workload/table/plain_calls.h
@@ -439,7 +443,6 @@ causalcheck_add_library(
     workload/table/queue_drain.cc workload/table/queue_drain.h
     workload/table/store_guard.cc workload/table/store_guard.h
     workload/table/tour_draws.cc workload/table/tour_draws.h
-    workload/table/transaction_draws.cc workload/table/transaction_draws.h
     workload/table/watch_draws.cc workload/table/watch_draws.h
   DEPS
     causalcheck::checker

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <span>
 #include <utility>
 
 #include "checker/model/map_ranges.h"
@@ -76,7 +77,7 @@ class Projection {
     return holders_[value];
   }
 
-  [[nodiscard]] const ApiCall& call() const { return calls_[now_]; }
+  [[nodiscard]] const ApiCall& call() const { return step_ == nullptr ? calls_[now_] : *step_; }
   [[nodiscard]] ApiVerb verb() const { return call().invocation.verb; }
   [[nodiscard]] const Datum& argument(std::size_t i) const {
     return call().invocation.arguments.at(i);
@@ -134,17 +135,11 @@ class Projection {
     write(key, Leaves::kSomeValue).adds = by.number() + static_cast<double>(by.text().size());
   }
 
-  /// Whether the result of a write of one key says that its condition did not hold.
-  [[nodiscard]] bool has_declined() const {
-    if (!call().reply.is_ok() || row_of(verb()).returns_nothing()) return false;
-    if (verb() == ApiVerb::kGetOrPut) return result() != argument(1);
-    return row_of(verb()).result() == ApiResult::kValue ? contract_.is_absent(result())
-                                                        : result().is_false();
-  }
+  [[nodiscard]] bool has_declined() const { return model::has_declined(call(), contract_); }
 
   void add_named_writes() {
     const ApiVerbRow& row = row_of(verb());
-    if (space_.is_number()) return add_writes_of_transaction();
+    if (space_.is_number()) return for_each_step(&Projection::add_named_writes);
     if (!row.writes || row.reach == ApiReach::kStore) return;
     if (row.reach == ApiReach::kKey) return add_write_of(key_named(argument(0)));
     for (const Datum& item : argument(0).items()) {
@@ -156,15 +151,22 @@ class Projection {
     }
   }
 
-  void add_writes_of_transaction() {
+  void for_each_step(void (Projection::*add)()) {
     const StoreWrites writes = store_writes_of(now_, history_, contract_);
     space_ = {};
-    const auto add = [this](const Datum& step) -> KeyWrite& {
-      const Leaves leaves = step["op"] == "put" ? Leaves::kValue : Leaves::kNothing;
-      return write(key_named(step["key"]), leaves, step["value"]);
-    };
-    for (const Datum& step : writes.with_call) add(step);
-    for (const Datum& step : writes.uncertain) add(step).is_certain = false;
+    for (const auto* const steps : {&writes.with_call, &writes.uncertain}) {
+      for (const ApiCall& step : *steps) {
+        const std::size_t first = made_.writes.size();
+        step_ = &step;
+        (this->*add)();
+        // The reads of a step are left out, so its write tells nothing about the value before.
+        for (KeyWrite& one : std::span(made_.writes).subspan(first)) {
+          one.adds = 0;
+          if (verb() == ApiVerb::kGetOrPut && one.call != 0) one.is_certain = false;
+        }
+      }
+    }
+    step_ = nullptr;
   }
 
   void add_write_of(std::size_t key) {
@@ -182,6 +184,7 @@ class Projection {
   }
 
   void add_range_deletes() {
+    if (space_.is_number()) return for_each_step(&Projection::add_range_deletes);
     if (!row_of(verb()).writes || row_of(verb()).reach != ApiReach::kStore) return;
     for (const std::size_t key : keys_in(range_of(call().invocation, contract_))) {
       write(key, Leaves::kNothing);
@@ -257,6 +260,8 @@ class Projection {
       add_listing(range_ahead(cursor, call().invocation),
                   is_end ? std::vector<Datum>() : std::vector{result()});
       if (!is_end) cursor.at = key_of_row(result());
+    } else if (row_of(verb()).writes && row_of(verb()).reach != ApiReach::kKey) {
+      handles_.erase(found);  // any later read may show that write
     } else if (row_of(verb()).writes) {
       found->second.written.push_back(argument(0));
     } else {
@@ -400,6 +405,7 @@ class Projection {
   std::map<Datum, std::set<std::size_t>> holders_{};
   // Of the call that is being projected.
   std::size_t now_ = 0;
+  const ApiCall* step_ = nullptr;  // of the transaction that it ends
   Datum space_{};
   std::vector<Datum> written_here_{};  // by earlier steps of its transaction
 };

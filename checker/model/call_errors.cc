@@ -47,48 +47,6 @@ bool may_meet_other_type(std::size_t index, const History& history) {
   });
 }
 
-/// Stores limit the size of a write, and only the usual sizes are tried before the runs.
-bool is_huge_write(std::size_t index, const History& history) {
-  const Invocation& call = history.api_calls[index].invocation;
-  if (!row_of(call.verb).writes) return false;
-  if (!call.on.is_number()) {
-    return row_of(call.verb).group == ApiGroup::kBulk &&
-           call.arguments.at(0).items().size() > kUsualListMax;
-  }
-  return index > kUsualListMax && history.api_calls[index - kUsualListMax].invocation.on == call.on;
-}
-
-/// A long life may fill a store of fixed size. Engines say so as MDB_MAP_FULL, MapFullError or
-/// "database or disk is full".
-bool has_filled_store(std::size_t index, const History& history) {
-  constexpr std::size_t kItemsOfShortRuns = 500;
-  const ApiReply& reply = history.api_calls[index].reply;
-  std::string said = reply.result.text();
-  if (reply.facts) {
-    for (const Datum& code : reply.facts->codes) said += ' ' + code.text();
-  }
-  const auto says = [&said](const char* word) { return said.find(word) != std::string::npos; };
-  if (!says("_FULL") && !says("Full") && !says(" full")) return false;
-  std::size_t items = 0;
-  for (std::size_t i = 0; i <= index && items <= kItemsOfShortRuns; ++i) {
-    const Invocation& call = history.api_calls[i].invocation;
-    if (row_of(call.verb).writes)
-      items += std::max<std::size_t>(call.arguments.at(0).items().size(), 1);
-  }
-  return items > kItemsOfShortRuns;
-}
-
-/// Whether the call itself or earlier ones entitle the store to raise an error.
-bool may_refuse(std::size_t index, const History& history) {
-  const ApiReply& reply = history.api_calls[index].reply;
-  return may_meet_other_type(index, history) ||
-         (reply.fatal == FatalEnd::kNone && !is_defect(reply) &&
-          meets_closed_store(index, history)) ||
-         (reply.status == ApiReply::Status::kThrew && !is_defect(reply) &&
-          (is_huge_write(index, history) || has_filled_store(index, history) ||
-           follows_failed_step(index, history)));
-}
-
 /// Whether a fault may have given the store's code a reason to stop between `from` and `to`. The
 /// fault of a disk or a node leaves damage behind, but that of a request or a client does not.
 bool may_give_up(Position from, Position to, const History& history, bool is_in_folder) {
@@ -132,6 +90,41 @@ bool is_doubtful_panic(const ApiCall& call, const History& history) {
 }
 
 }  // namespace
+
+bool is_huge_write(std::size_t index, const History& history) {
+  const Invocation& call = history.api_calls[index].invocation;
+  if (!row_of(call.verb).writes) return false;
+  if (!call.on.is_number()) {
+    return row_of(call.verb).group == ApiGroup::kBulk &&
+           call.arguments.at(0).items().size() > kUsualListMax;
+  }
+  return index > kUsualListMax && history.api_calls[index - kUsualListMax].invocation.on == call.on;
+}
+
+bool may_be_full(std::size_t index, const History& history) {
+  const std::size_t of_short_runs = is_on_network(history) ? 80 : 500;
+  std::size_t items = 0;
+  for (std::size_t i = 0; i <= index && items <= of_short_runs; ++i) {
+    const Invocation& call = history.api_calls[i].invocation;
+    if (row_of(call.verb).writes)
+      items += std::max<std::size_t>(call.arguments.at(0).items().size(), 1);
+  }
+  return items > of_short_runs;
+}
+
+bool has_filled_store(std::size_t index, const History& history) {
+  return has_code_of_full_store(history.api_calls[index].reply) && may_be_full(index, history);
+}
+
+bool may_refuse(std::size_t index, const History& history) {
+  const ApiReply& reply = history.api_calls[index].reply;
+  return may_meet_other_type(index, history) ||
+         (reply.fatal == FatalEnd::kNone && !is_defect(reply) &&
+          meets_closed_store(index, history)) ||
+         (reply.status == ApiReply::Status::kThrew && !is_defect(reply) &&
+          (is_huge_write(index, history) || has_filled_store(index, history) ||
+           follows_failed_step(index, history)));
+}
 
 bool harms_disk(const FaultWindow& fault) {
   return fault.kind == "io-error" || fault.kind == "corruption";

@@ -22,6 +22,16 @@ inline constexpr std::size_t kUsualListMax = 1200;
 [[nodiscard]] std::optional<Failure> first_broken_call(const History& history,
                                                        const Contract& contract);
 
+// These four take the index of a call.
+/// Whether the call itself or earlier ones entitle the store to raise an error.
+[[nodiscard]] bool may_refuse(std::size_t index, const History& history);
+/// Stores limit the size of a write, and only the usual sizes are tried before the runs.
+[[nodiscard]] bool is_huge_write(std::size_t index, const History& history);
+/// Whether more has been written by then than in a short run.
+[[nodiscard]] bool may_be_full(std::size_t index, const History& history);
+/// The same, and the code of its error says that the store is full.
+[[nodiscard]] bool has_filled_store(std::size_t index, const History& history);
+
 /// Whether an injected fault may have made a correct program give up after its last answer.
 [[nodiscard]] bool may_fault_explain_end(const History& history, bool is_in_folder);
 

@@ -87,7 +87,8 @@ class MapCheck {
     for (std::size_t i = 0; i + 1 < calls_.size(); ++i) {
       if (!row_at(i).writes || row_at(i).reach != ApiReach::kStore) continue;
       if (calls_[i].reply.is_unknown() || !contract_.sees_latest() ||
-          calls_[i + 1].start < end_of(calls_[i])) {
+          calls_[i + 1].start < end_of(calls_[i]) ||
+          (calls_[i].invocation.on.is_number() && !history.faults.empty())) {
         for (const auto& [space, key] : keys().places()) maps_.merged().spaces[space][key];
         break;
       }

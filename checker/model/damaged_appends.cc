@@ -20,7 +20,7 @@ struct TextParts {
   std::size_t last_append = 0;
 };
 
-/// No suffixes if `key` also has values that are not text, or increments.
+/// No suffixes if `key` also has values that are not text, increments, or updates in transactions.
 TextParts text_parts_of(const AccessedKey& key, const Accesses& accesses, const History& history) {
   TextParts parts;
   for (const std::size_t i : key.writes) {
@@ -32,7 +32,7 @@ TextParts text_parts_of(const AccessedKey& key, const Accesses& accesses, const 
       continue;
     }
     const Invocation& call = history.api_calls[write.call].invocation;
-    if (call.verb == ApiVerb::kIncrement) return {};
+    if (call.verb == ApiVerb::kIncrement || ends_transaction(call.verb)) return {};
     parts.last_append = write.call;
     if (call.verb == ApiVerb::kAppend) parts.suffixes.insert(call.arguments.at(1).text());
     for (const Datum& step : call.arguments.at(0).items()) {

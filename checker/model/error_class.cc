@@ -149,6 +149,12 @@ ErrorClass classify(const ErrorFacts& facts) {
 
 ErrorClass class_of_error(const ErrorFacts& facts) { return error_class::classify(facts); }
 
+bool has_code_of_full_store(const ApiReply& reply) {
+  if (reply.result.text().find("_FULL") != std::string::npos) return true;
+  return reply.facts && (error_class::has_code(*reply.facts, "*FULL *Full") ||
+                         error_class::has_type(*reply.facts, "*Full"));
+}
+
 bool is_code_of_environment(std::string_view word) {
   return error_class::is_listed(word, error_class::kSystemCodes);
 }

@@ -18,6 +18,10 @@ enum class ErrorClass : std::uint8_t {
 
 [[nodiscard]] ErrorClass class_of_error(const ErrorFacts& facts);
 
+/// Whether the error has a type or code such as MapFullError or MDB_MAP_FULL. Where errors have no
+/// codes, as in Go and C++, the message may quote one.
+[[nodiscard]] bool has_code_of_full_store(const ApiReply& reply);
+
 /// Whether `word` is the symbolic code of a failure of the network or the machine: "ECONNRESET".
 [[nodiscard]] bool is_code_of_environment(std::string_view word);
 

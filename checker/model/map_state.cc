@@ -340,7 +340,9 @@ void KeyAccess::write(const Datum& key, std::span<const Version> versions) {
   if (mode_.may_be_undone) note_unsynced(key, cell, {});
   for (auto& [handle, cursor] : state_.cursors) {
     const bool is_weak = contract_.cursors == Contract::Cursors::kWeak;
-    if (is_weak && cursor.space == call_.invocation.on) add(cursor.view[key]);
+    // The cursor of a transaction may show its writes, also if those of the store show none.
+    if ((is_weak || cursor.space.is_number()) && cursor.space == call_.invocation.on)
+      add(cursor.view[key]);
   }
   const std::optional<double>& capacity = contract_.capacity;
   if (capacity && static_cast<double>(keys_held_in(state_, *capacity)) > *capacity) {

@@ -463,15 +463,11 @@ class MapStep {
 /// Applies what a call on a transaction writes to the store itself.
 void step_store_writes(MapState& state, const Contract& contract, const History& history,
                        std::size_t index, StepMode mode) {
-  const auto apply = [&](std::vector<Datum> steps, StepMode how) {
-    if (steps.empty()) return;
-    ApiCall batch = history.api_calls[index];
-    batch.invocation = {ApiVerb::kBatch, {}, Datum::of_list({Datum::of_list(std::move(steps))})};
-    MapStep(state, contract, batch, index, how).run();
-  };
-  StoreWrites writes = store_writes_of(index, history, contract);
-  apply(std::move(writes.with_call), mode);
-  apply(std::move(writes.uncertain), {StepMode::Effect::kLate, false});
+  const StoreWrites writes = store_writes_of(index, history, contract);
+  mode.checks = false;  // each result was checked inside the transaction
+  for (const ApiCall& step : writes.with_call) MapStep(state, contract, step, index, mode).run();
+  for (const ApiCall& step : writes.uncertain)
+    MapStep(state, contract, step, index, {StepMode::Effect::kLate, false}).run();
 }
 
 }  // namespace
@@ -488,9 +484,11 @@ std::optional<Mismatch> step_map(MapState& state, const Contract& contract, cons
     if (ends && (mode.checks || !call.reply.is_ok())) {
       state.spaces.erase(on);
       state.cursors.erase(on);
+      std::erase_if(state.cursors, [&on](const auto& cursor) { return cursor.second.space == on; });
     }
     // A rollback need not bring back what a step has evicted.
-    if (verb == ApiVerb::kPut && contract.capacity) {
+    if (contract.capacity && row_of(verb).writes && row_of(verb).names_keys() &&
+        !row_of(verb).takes_only_key()) {
       state.evictable_upto = std::max(state.evictable_upto, static_cast<std::uint32_t>(index));
     }
     if (!is_open || ends || (row_of(verb).writes && on != state.transaction)) return std::nullopt;

@@ -32,25 +32,46 @@ bool may_leave_it_open(const ApiCall& call, const History& history) {
   });
 }
 
-bool is_put_or_delete(ApiVerb verb) { return verb == ApiVerb::kPut || verb == ApiVerb::kDelete; }
+bool is_written_step(ApiVerb verb) { return row_of(verb).writes && row_of(verb).is_on_map(); }
 
-Datum as_batch_step(const Invocation& write) {
-  return Datum::of_object({{"key", write.arguments.at(0)},
-                           {"op", std::string(row_of(write.verb).name)},
-                           {"value", write.arguments.at(1)}});
+/// `step` as a call of the store, with the client, the time and the outcome of `like`.
+ApiCall as_call_of_store(const ApiCall& step, ApiCall like) {
+  like.invocation = step.invocation;
+  like.invocation.on = {};
+  like.reply.result = step.reply.result;
+  return like;
 }
 
 }  // namespace
 
 bool TransactionRule::admits(const Invocation& call) {
+  const ApiVerbRow& row = row_of(call.verb);
+  const bool ends = ends_transaction(call.verb) || call.verb == ApiVerb::kClose;
+  const auto is_child = [&call](const auto& one) { return one.second == call.on; };
+  if (ends && call.on.is_number() && std::ranges::any_of(parents_, is_child)) return false;
+  // A cursor that was never opened is skipped.
+  const auto cursor = parents_.find(call.on);
+  const bool is_own_cursor = (row.group == ApiGroup::kMove || call.verb == ApiVerb::kClose) &&
+                             call.on.is_number() &&
+                             (cursor == parents_.end() || cursor->second == open_);
+  if (ends) parents_.erase(call.on);
+  if (row.group == ApiGroup::kView) parents_[Datum::of_number(call.handle)] = call.on;
   if (!is_open()) {
     if (call.verb == ApiVerb::kBegin) open_ = Datum::of_number(call.handle);
     return call.verb != ApiVerb::kBegin || call.on.is_null();
   }
-  const bool reads = row_of(call.verb).only_reads_map();
-  if (call.on != open_) return is_isolated_ && reads;
-  if (ends_transaction(call.verb) || call.verb == ApiVerb::kClose) open_ = {};
-  return !is_open() || reads || is_put_or_delete(call.verb);
+  if (call.on != open_) return is_own_cursor || (is_isolated_ && row.only_reads_map());
+  if (ends) open_ = {};
+  return ends || row.is_on_map() || row.group == ApiGroup::kView;
+}
+
+bool has_declined(const ApiCall& write, const Contract& contract) {
+  const ApiVerbRow& row = row_of(write.invocation.verb);
+  const Datum& result = write.reply.result;
+  if (!write.reply.is_ok() || row.returns_nothing()) return false;
+  if (write.invocation.verb == ApiVerb::kGetOrPut)
+    return result != write.invocation.arguments.at(1);
+  return row.result() == ApiResult::kValue ? contract.is_absent(result) : result.is_false();
 }
 
 const ApiCall* call_beside_transaction(const History& history) {
@@ -86,24 +107,38 @@ StoreWrites store_writes_of(std::size_t call, const History& history, const Cont
     return one->reply.is_unknown() && !is_settled_by_crash(*one, history, contract);
   };
   StoreWrites writes;
+  const auto add_uncertain = [&](const ApiCall& step) {
+    writes.uncertain.emplace_back(as_call_of_store(step, made)).reply.status =
+        ApiReply::Status::kFailed;
+  };
   // After an I/O error SQLite may roll back by itself, and then commits each further statement.
-  if (is_put_or_delete(verb) && !history.faults.empty() &&
+  if (is_written_step(verb) && !history.faults.empty() &&
       std::ranges::any_of(earlier_steps(call, history), has_failed)) {
-    writes.uncertain.push_back(as_batch_step(made.invocation));
+    add_uncertain(made);
   }
   if (verb != ApiVerb::kCommit && !(verb == ApiVerb::kRollback && has_failed(&made))) return writes;
   for (const ApiCall* const step : earlier_steps(call, history)) {
-    if (!is_put_or_delete(step->invocation.verb)) continue;
-    if (step->reply.is_ok()) writes.with_call.push_back(as_batch_step(step->invocation));
-    if (step->reply.is_unknown()) writes.uncertain.push_back(as_batch_step(step->invocation));
+    if (!is_written_step(step->invocation.verb)) continue;
+    // A take that finds nothing may still leave a tombstone on a replica.
+    const bool is_idle =
+        has_declined(*step, contract) && !row_of(step->invocation.verb).takes_only_key();
+    if (step->reply.is_ok() && !is_idle) writes.with_call.push_back(as_call_of_store(*step, made));
+    if (step->reply.is_unknown()) add_uncertain(*step);
   }
   return writes;
 }
 
 bool follows_failed_step(std::size_t call, const History& history) {
-  return std::ranges::any_of(earlier_steps(call, history), [](const ApiCall* step) {
-    return step->reply.status >= ApiReply::Status::kRejected;
-  });
+  // All calls of handles since the last begin are those of that transaction and of its cursors.
+  bool has_failed = false;
+  for (std::size_t i = call; history.api_calls[call].invocation.on.is_number() && i-- > 0;) {
+    const ApiCall* const step = &history.api_calls[i];
+    if (step->invocation.verb == ApiVerb::kBegin) return has_failed;
+    if (ends_transaction(step->invocation.verb)) break;
+    if (step->invocation.on.is_number() && step->reply.status >= ApiReply::Status::kRejected)
+      has_failed = true;
+  }
+  return false;
 }
 
 }  // namespace causalcheck::model

@@ -102,7 +102,8 @@ TableOffer::TableOffer(Datum offer)
       is_alone(json["alone"].is_true()),
       is_crowded(json["crowded"].is_true()),
       veto(json["veto"].text()),
-      takes_bursts(json["bursts"].is_true()) {
+      takes_bursts(json["bursts"].is_true()),
+      nests_handles(json["nests"].is_true()) {
   // Libraries that know nothing of `apart` send their guess as `owned`.
   const Datum& apart = json["apart"].is_null() ? json["owned"] : json["apart"];
   if (!apart.is_null()) is_apart = apart.is_true();

@@ -128,7 +128,9 @@ struct TableOffer {
 
   std::optional<NetworkOffer> network{};
 
-  bool takes_bursts = false;  // only in OffersApi::api_offer
+  // Only OffersApi::api_offer has these two.
+  bool takes_bursts = false;
+  bool nests_handles = false;  // a transaction or snapshot can open a cursor
 
   /// Whether one object of the store can be called in tight loops.
   [[nodiscard]] bool can_burst() const {

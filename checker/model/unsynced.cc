@@ -77,7 +77,7 @@ UnsyncedCalls unsynced_calls(const History& history, const Contract& contract) {
     if (verb == ApiVerb::kReopen || reconnects) next_sync.clear();
     const ApiCall*& sync = next_sync[contract.is_one_session ? 0 : call.client];
     if (verb == ApiVerb::kSync && call.reply.is_ok()) sync = &call;
-    const bool is_step = call.invocation.on.is_number() && is_put_get_or_delete(verb);
+    const bool is_step = call.invocation.on.is_number() && row_of(verb).is_on_map();
     if (!row_of(verb).writes || is_step) continue;
     found.undoable[i] = std::ranges::any_of(
         found.losses, [&](const LossWindow& loss) { return is_at_risk(call, sync, loss); });

@@ -140,11 +140,13 @@ class BackendWorker final : public Worker {
           folder_planner_->skips_seed(options_.plan, seed, options_.time.value_or(Time::max())))
         return false;
       plan_ = draw_plan(options_.plan, seed);
-      if (folder_planner_ && folder_planner_->complete(options_.plan, plan_)) return true;
+      if (folder_planner_ && folder_planner_->complete(options_.plan, plan_))
+        return !is_postponed();
       if (planner_) {
         std::string seen = planner_->complete(options_.plan, plan_);
         if (!seen.empty()) seen_in_survey_ = std::move(seen);
         if (!seen_in_survey_.empty()) return true;
+        if (is_postponed()) return false;
         pace_.fit(std::chrono::steady_clock::now() - attached_, plan_);
       }
       if (causes_ != nullptr && is_of_api(plan_.script)) causes_->avoid(plan_);
@@ -228,6 +230,9 @@ class BackendWorker final : public Worker {
   [[nodiscard]] bool is_over() const {
     return options_.stopped() ||
            (options_.time && std::chrono::steady_clock::now() - attached_ > *options_.time);
+  }
+  bool is_postponed() {
+    return pace_.postpones(std::chrono::steady_clock::now() - attached_, plan_);
   }
   Runner& runner() { return session_->runner; }
   template <class Run>

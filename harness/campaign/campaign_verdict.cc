@@ -141,6 +141,10 @@ std::optional<UnknownReason> first_unknown_reason(const CampaignSummary& summary
   if (const std::vector<std::string> methods = methods_out_of_time(summary); !methods.empty()) {
     return unknown(kTooFewRuns, "the time ended before these were tested: " + listed(methods));
   }
+  if (summary.coverage.is_one_seed && summary.held > 0) {
+    std::string why = why_not_strict(summary);
+    return why.empty() ? std::nullopt : std::optional(unknown(kGaps, std::move(why)));
+  }
   // Before what is vacuous: a run is that too when its faults hit nothing, and this says which.
   std::vector<std::string> idle;
   std::vector<std::string> unarmed;

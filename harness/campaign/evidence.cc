@@ -89,6 +89,11 @@ std::uint64_t attempts_at(const Aim& aim, const CampaignSummary& summary) {
   return found == summary.aimed_runs.end() ? 0 : found->second;
 }
 
+bool has_few_runs(const CampaignSummary& summary) {
+  return summary.runs < kRunsOfATableMin && !summary.coverage.api_calls.empty() &&
+         summary.long_faults == LongFaultTally{};
+}
+
 std::vector<std::string> methods_out_of_time(const CampaignSummary& summary) {
   std::vector<std::string> methods;
   if (!summary.ran_out_of_time) return methods;

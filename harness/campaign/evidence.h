@@ -20,6 +20,9 @@ inline constexpr std::uint64_t kPromptAttempts = 4;
 /// What so many runs have not exercised is unlikely to be a matter of time.
 inline constexpr std::uint64_t kRunsToGiveUp = 200;
 
+/// A default budget goes on until a table has had so many runs.
+inline constexpr std::uint64_t kRunsOfATableMin = 30;
+
 /// Something that more runs may still test.
 struct MissingEvidence {
   std::string what{};       // for people: "has", "the fault crash"
@@ -30,6 +33,10 @@ struct MissingEvidence {
 [[nodiscard]] std::vector<MissingEvidence> missing_evidence(const CampaignSummary& summary);
 
 [[nodiscard]] std::uint64_t attempts_at(const Aim& aim, const CampaignSummary& summary);
+
+/// Whether a table has had fewer than kRunsOfATableMin runs. A cluster's long faults have their own
+/// count.
+[[nodiscard]] bool has_few_runs(const CampaignSummary& summary);
 
 /// The methods that have no successful call because the time ended.
 [[nodiscard]] std::vector<std::string> methods_out_of_time(const CampaignSummary& summary);

@@ -87,8 +87,9 @@ EvidencePlanner::Step EvidencePlanner::next(std::uint32_t number, AimSupport sup
   const std::vector<Candidate> open = candidates(all, support, phase);
   if (open.empty()) {
     return {.needs_more_seeds =
-                all.runs < kRunsToGiveUp &&
-                std::ranges::any_of(missing_evidence(all), &MissingEvidence::is_required)};
+                has_few_runs(all) ||
+                (all.runs < kRunsToGiveUp &&
+                 std::ranges::any_of(missing_evidence(all), &MissingEvidence::is_required))};
   }
   const Aim aim =
       std::ranges::min_element(open, {}, [](const Candidate& one) { return one.aim.attempt; })->aim;

@@ -10,9 +10,9 @@
 #include <span>
 
 #include "checker/visible.h"
-#include "harness/faults/fault_powers.h"
 #include "harness/support/text/shell_word.h"
 #include "harness/support/text/words.h"
+#include "harness/workload/table/gap_table.h"
 
 namespace causalcheck {
 namespace {
@@ -54,13 +54,6 @@ std::string why_undecided(const Coverage& coverage, const std::string& method) {
   return "called, but any result would have passed";
 }
 
-/// A promise that the store does not make is worth a hint, but is no gap.
-bool is_only_a_hint(const std::string& what) {
-  return what == "which keys are evicted" || what == "removal of the data of operations" ||
-         what == "duplicates after a fault" || what == "faults during an upgrade" ||
-         what == "order, gaps and duplicates of notifications" || what == kDeathsInCalls;
-}
-
 void add_by_reason(const char* id, const std::map<std::string, std::string>& reasons,
                    std::vector<Untested>& all) {
   std::map<std::string, std::vector<std::string>> by_reason;
@@ -89,13 +82,15 @@ ApiVerb verb_of_method(const std::string& method) {
 std::vector<std::string> undecided_methods(const Coverage& coverage) {
   std::vector<std::string> methods;
   for (const auto& [method, results] : results_by_method(coverage)) {
-    if (results > 0 || coverage.left_out.contains(method)) continue;
+    if (results > 0 || coverage.left_out.contains(method) ||
+        coverage.left_out.contains(gap_text(Gap::kSharedRead, method)))
+      continue;
     if (verb_of_method(method) == ApiVerb::kResume) {
       if (count_of_method(coverage.api_calls, method) == 0) methods.push_back(method);
       continue;
     }
     const bool closes = invocation_of(method).value_or(Invocation{}).closes_while_busy();
-    if (closes ? !coverage.left_out.contains("concurrent_close")
+    if (closes ? !coverage.left_out.contains(gap_text(Gap::kConcurrentClose))
                : !is_of_library(verb_of_method(method))) {
       methods.push_back(method);
     }
@@ -195,6 +190,8 @@ std::vector<Untested> undeclared_gaps(const CampaignSummary& summary) {
   std::vector<Untested> lines = not_tested(summary);
   std::set<std::string> seen;
   for (Untested& line : lines) {
+    if (summary.coverage.is_one_seed && (line.id == "never-called" || line.id == "never-decided"))
+      line.gaps.clear();
     std::erase_if(line.gaps, [&](const std::string& what) {
       // Only some campaigns of a table have a cascade, which names each kind of refused value.
       const bool is_unusual = line.id == "refused-values" && what != "long values";

@@ -11,6 +11,7 @@
 #include "harness/store/offers_api.h"
 #include "harness/store/speaks_exec.h"
 #include "harness/store/takes_turns.h"
+#include "harness/workload/table/gap_table.h"
 #include "harness/workload/table/offer.h"
 
 namespace causalcheck {
@@ -41,9 +42,10 @@ void add_ignored_methods(const SpeaksExec& program, Coverage& coverage) {
   for (const std::string& name : program.gaps().store_methods) {
     const auto is_named = [&name](const auto& miss) { return miss.second == name; };
     if (!needs_table(name) || std::ranges::any_of(near_misses, is_named)) continue;
-    coverage.left_out[name] =
+    note_gap(
+        coverage.left_out, Gap::kMethod, name,
         "a plain adapter never calls these methods of its store; serve a table with the module "
-        "causalcheck/api (docs/reference/tables.md)";
+        "causalcheck/api (docs/reference/tables.md)");
   }
 }
 
@@ -61,12 +63,12 @@ Coverage offered_by(Backend& backend, const CampaignOptions& options) {
   coverage.merge({.is_strict = options.limits.strict, .untested = options.limits.untested});
   const FaultPowers powers = powers_of(backend);
   if (powers.api != nullptr) add_offer(TableOffer(powers.api->api_offer()), coverage);
+  coverage.is_one_seed = powers.api != nullptr && options.plans_evidence && options.runs == 1;
   const LongFaultOptions& long_faults = options.plan.long_faults;
   if (powers.api != nullptr && long_faults.one_in != 0 && !long_faults.kinds.empty() &&
       std::ranges::count(methods_in(TableOffer(powers.api->api_offer())), ApiVerb::kBegin,
                          &Invocation::verb) > 0) {
-    coverage.left_out["open transactions under long faults"] =
-        "a late request could join or block one; offer transact, which meets them";
+    note_gap(coverage.left_out, Gap::kTransactionsUnderLongFaults);
   }
   if (const auto* const program = dynamic_cast<const SpeaksExec*>(&backend)) {
     const SpeaksExec::Gaps gaps = program->gaps();
@@ -74,15 +76,12 @@ Coverage offered_by(Backend& backend, const CampaignOptions& options) {
     if (powers.api == nullptr) add_ignored_methods(*program, coverage);
   }
   if (faults_of(options.plan.faults).contains(FaultKind::kUpgrade)) {
-    coverage.left_out["faults during an upgrade"] =
-        "none falls inside the first open of the new version";
+    note_gap(coverage.left_out, Gap::kFaultsInUpgrade);
   }
   if (asks_for_turns(options.plan.environment) &&
       powers.declared.execution == Execution::kThreads) {
-    coverage.left_out["threads in turns"] = fmt::format(
-        "this store ignores {}={}, and ran on plain threads "
-        "(docs/reference/simulation.md#threads-in-turns)",
-        kThreadsVariable, kThreadsInTurns);
+    note_gap(coverage.left_out, Gap::kThreadsInTurns, {},
+             fmt::format("{}={}", kThreadsVariable, kThreadsInTurns));
   }
   return coverage;
 }

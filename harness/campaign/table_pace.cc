@@ -1,8 +1,10 @@
 #include "harness/campaign/table_pace.h"
 
 #include <algorithm>
+#include <span>
 
 #include "checker/model/open_transactions.h"
+#include "harness/campaign/evidence.h"
 #include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/script_rules.h"
 
@@ -35,6 +37,19 @@ void TablePace::note(std::size_t calls, std::chrono::nanoseconds took) {
   if (calls < kPacedCallsLeast) return;
   const auto each = std::max(took / static_cast<std::int64_t>(calls), std::chrono::nanoseconds(1));
   of_a_call_ = std::min(each, of_a_call_.value_or(each));
+}
+
+bool TablePace::postpones(std::chrono::nanoseconds elapsed, const Plan& plan) {
+  constexpr std::ptrdiff_t kCallsOfAShortScript = 200;
+  // Counted runs and shards have to make all of their seeds.
+  if (!options_.time || options_.runs || options_.shards > 1 || plan.long_fault ||
+      aim_of(plan.seed) || !is_of_api(plan.script) ||
+      !options_.plan.variety.value_or(Variety{}).events)
+    return false;
+  const bool is_early = elapsed < time_in_trials() + *options_.time / 5;
+  if (++seeds_ > kRunsOfATableMin || (!is_early && elapsed < *options_.time)) return false;
+  return std::ranges::count_if(std::span(plan.script).first(settle_in(plan.script)),
+                               &ScriptEntry::is_call) > kCallsOfAShortScript;
 }
 
 void TablePace::fit(std::chrono::nanoseconds elapsed, Plan& plan) const {

@@ -26,11 +26,16 @@ class TablePace {
   /// final reads stay.
   void fit(std::chrono::nanoseconds elapsed, Plan& plan) const;
 
+  /// Whether `plan` is a long script that has to wait. Short ones come first, since they find most
+  /// bugs sooner and shrink better. They also make up the minimum of runs after the time is over.
+  [[nodiscard]] bool postpones(std::chrono::nanoseconds elapsed, const Plan& plan);
+
  private:
   using Clock = std::chrono::steady_clock;
   [[nodiscard]] std::chrono::nanoseconds time_in_trials() const;
 
   const CampaignOptions& options_;
+  std::uint64_t seeds_ = 0;
   std::chrono::nanoseconds in_past_trials_{};
   std::optional<Clock::time_point> trial_began_{};
   std::optional<std::chrono::nanoseconds> of_a_call_{};

@@ -15,27 +15,6 @@ constexpr Time kShortestLinkPause = std::chrono::microseconds(200);
 // Some replicas catch up by being called, and need no time.
 constexpr std::uint32_t kPollsWithoutPause = 16;
 
-/// Whether the last call read a key of the latest write, and did not show that write.
-bool lacks_latest_write(const History& history, const model::Contract& contract, bool is_link) {
-  const model::Accesses accesses = model::project(history, contract);
-  const model::CallAccesses& last = accesses.calls.back();
-  const auto writer = std::find_if(accesses.calls.rbegin(), accesses.calls.rend(),
-                                   [](const auto& call) { return !call.writes.empty(); });
-  if (writer == accesses.calls.rend() || !last.writes.empty()) return false;
-  const auto lacks = [&](const model::KeyRead& read) {
-    const auto found =
-        std::find_if(writer->writes.rbegin(), writer->writes.rend(),
-                     [&](std::size_t i) { return accesses.writes[i].key == read.key; });
-    if (found == writer->writes.rend()) return false;
-    const model::KeyWrite& write = accesses.writes[*found];
-    const bool is_due = is_link ? write.is_certain : history.api_calls[write.call].reply.is_ok();
-    return is_due && !model::may_result_from(read, write, accesses);
-  };
-  // A cache may miss for ever, which is not worth the whole lag.
-  return std::ranges::any_of(last.reads, lacks) ||
-         (is_link && std::ranges::any_of(last.misses, [&](std::size_t i) { return lacks({i}); }));
-}
-
 /// Whether the last read returned the same when it was last made, and had waited then too.
 bool has_waited_in_vain(const std::vector<ApiCall>& calls) {
   const auto before = std::find_if(calls.rbegin() + 1, calls.rend(), [&](const ApiCall& call) {
@@ -57,16 +36,44 @@ Time time_for_link(const AgreementLimits& limits) {
 
 }  // namespace
 
+bool lacks_latest_write(const History& history, const model::Contract& contract, bool is_link) {
+  const model::Accesses accesses = model::project(history, contract);
+  const model::CallAccesses& last = accesses.calls.back();
+  const auto writer = std::find_if(accesses.calls.rbegin(), accesses.calls.rend(),
+                                   [](const auto& call) { return !call.writes.empty(); });
+  if (writer == accesses.calls.rend() || !last.writes.empty()) return false;
+  const auto lacks = [&](const model::KeyRead& read) {
+    const auto found =
+        std::find_if(writer->writes.rbegin(), writer->writes.rend(),
+                     [&](std::size_t i) { return accesses.writes[i].key == read.key; });
+    if (found == writer->writes.rend()) return false;
+    const model::KeyWrite& write = accesses.writes[*found];
+    // A take that has found nothing is no link for another client, but its key has to be empty.
+    const ApiCall& call = history.api_calls[write.call];
+    const bool is_own = call.client == history.api_calls.back().client &&
+                        write.leaves == model::KeyWrite::Leaves::kNothing;
+    const bool is_due = is_link && !is_own ? write.is_certain : call.reply.is_ok();
+    return is_due && !model::may_result_from(read, write, accesses);
+  };
+  // A cache may miss for ever, which is not worth the whole lag.
+  return std::ranges::any_of(last.reads, lacks) ||
+         (is_link && std::ranges::any_of(last.misses, [&](std::size_t i) { return lacks({i}); }));
+}
+
+// Under faults, or without a claim of convergence, no time says that the replicas agree. And a
+// write that has had no effect only once may have lost a race, which is not worth the whole lag.
+bool needs_whole_lag(ScriptEntry::Await how, const History& history) {
+  return how == ScriptEntry::Await::kLag && history.faults.empty() &&
+         is_claimed(history.declared, Guarantee::kConvergence) &&
+         has_waited_in_vain(history.api_calls);
+}
+
 void await_latest_write(ScriptEntry::Await how, const AgreementLimits& limits, Runtime& runtime,
                         Recorder& recorder, const std::function<bool()>& read_again) {
   const History& history = recorder.history();
   const model::Contract contract = model::contract_of(offer_in(history), history.declared);
   if (contract.sees_latest()) return;
-  // Under faults, or without a claim of convergence, no time says that the replicas agree. And a
-  // write that has had no effect only once may have lost a race, which is not worth the whole lag.
-  const bool is_link = how == ScriptEntry::Await::kLink || !history.faults.empty() ||
-                       !is_claimed(history.declared, Guarantee::kConvergence) ||
-                       !has_waited_in_vain(history.api_calls);
+  const bool is_link = !needs_whole_lag(how, history);
   const Time limit = is_link ? time_for_link(limits) : time_to_agree(limits);
   const Time began = runtime.now();
   Time waited{};  // before the last try

@@ -57,6 +57,7 @@ void Coverage::merge(const Coverage& other) {
   for (const auto& [method, errors] : other.api_errors) api_errors[method].merge(errors);
   for (const auto& [level, runs] : other.levels) levels[level] += runs;
   broken_levels.insert(other.broken_levels.begin(), other.broken_levels.end());
+  is_one_seed = is_one_seed || other.is_one_seed;
   is_strict = is_strict || other.is_strict;
   for (const std::string& gap : other.untested) {
     const auto place = std::ranges::lower_bound(untested, gap);

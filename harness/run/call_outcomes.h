@@ -93,6 +93,8 @@ struct Coverage {
   std::map<std::string, std::string> broken_levels{};
   /// By fault and then by verb: the decided calls of a table that ended after such a fault began.
   std::map<std::string, std::map<std::string, std::uint64_t>> decided_after_fault{};
+  /// The campaign repeats one seed of a table, which need not reach every verb, fault and claim.
+  bool is_one_seed = false;
 
   void offer(CallType type) { offered_calls |= 1U << static_cast<unsigned>(type); }
   [[nodiscard]] bool offers(CallType type) const {

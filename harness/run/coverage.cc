@@ -81,12 +81,4 @@ bool may_find_no_value(const History& history, const Operation& read) {
          });
 }
 
-std::string gap_name(const std::string& what) {
-  std::string name = what;
-  std::erase_if(
-      name, [](char c) { return std::string_view(R"(,"'\)").find(c) != std::string_view::npos; });
-  std::ranges::replace(name, ' ', '-');
-  return name;
-}
-
 }  // namespace causalcheck

@@ -24,8 +24,4 @@ inline constexpr std::string_view kMissingKeyAdvice =
 /// Whether `read` is of a key-value store, and its key may have had no value.
 [[nodiscard]] bool may_find_no_value(const History& history, const Operation& read);
 
-/// The id by which a user declares the gap `what`: "long-lists". Tests contain these ids, so `what`
-/// never has a count and is never reworded; docs/reference/unknown.md lists them.
-[[nodiscard]] std::string gap_name(const std::string& what);
-
 }  // namespace causalcheck

@@ -27,6 +27,7 @@
 #include "harness/workload/plan/plan_file.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/plan/split_mix.h"
+#include "harness/workload/table/gap_table.h"
 
 namespace causalcheck {
 namespace {
@@ -146,8 +147,8 @@ RunResult Runner::Parts::run_undisturbed(const Plan& plan, const History* record
                                     : "an error of " + result.errors.front().method;
     result = run_once(plan, recorded, guide);
     if (!result.failure && !result.report.cut_off && result.errors.empty()) {
-      result.coverage.left_out["a second store in one process"] =
-          "a run failed there, and not in a new process: " + problem.substr(0, problem.find('\n'));
+      note_gap(result.coverage.left_out, Gap::kSecondStore, {},
+               problem.substr(0, problem.find('\n')));
     }
   }
   const auto why = abandoned_ || reporter_ == nullptr ? std::nullopt : reporter_->interference();
@@ -264,7 +265,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
                                     .contains(FaultKind::kRestartClient)) {
     const std::string_view lacks =
         lacks_for_death_in_call(powers_of(user_backend_), recorded_.declared);
-    if (!lacks.empty()) result.coverage.left_out[kDeathsInCalls] = lacks;
+    if (!lacks.empty()) note_gap(result.coverage.left_out, Gap::kDeathsInCalls, {}, lacks);
   }
   if (had_faults_ && faults_->long_fault() != nullptr) {
     result.long_faults = faults_->long_fault()->tally();

@@ -1,12 +1,17 @@
 // The part of a run in which clients make calls and faults are injected.
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "checker/error_facts.h"
+#include "checker/explain/call_text.h"
 #include "checker/judge/failure_cause.h"
+#include "checker/judge/fault_overlap.h"
 #include "checker/model/call_errors.h"
 #include "checker/model/model.h"
 #include "harness/run/api_run.h"
+#include "harness/run/failed_calls.h"
 #include "harness/run/interrupted.h"
 #include "harness/run/run_parts.h"
 #include "harness/run/settled_reads.h"
@@ -87,6 +92,33 @@ std::optional<std::string> Runner::Parts::drive_until_settled(const Plan& plan) 
   return std::nullopt;
 }
 
+// A fault excuses errors only until it has healed. A disk error may stop a store for good, and the
+// steps of a simulation are a part of its saved run.
+void Runner::Parts::require_failed_calls() {
+  const History& history = bare_history();
+  if (!had_faults_ || !offer_.settles || simulation_ != nullptr || history.faults.empty() ||
+      std::ranges::any_of(history.faults, &model::harms_disk) || failed_calls(history).empty())
+    return;
+  // An error that no fault excuses is a failure already.
+  if (model::first_unexplained(history) != nullptr ||
+      model::first_broken_call(history, model::contract_of(offer_in(history), history.declared)))
+    return;
+  const bool may_be_down = std::ranges::any_of(
+      history.faults, [&](const FaultWindow& fault) { return !client_concerned(fault, history); });
+  const Time limit =
+      std::max(cluster_ == nullptr ? info_.call_timeout : recovery_limit_, faults_->catch_up());
+  const std::optional<ApiCall> call =
+      call_that_keeps_failing(history, *api_, limit, may_be_down, [this] {
+        ++resets_;
+        return !process_is_interrupted;
+      });
+  if (!call) return;
+  recorder_.record_failure(std::string(to_string(StoreFailure::Kind::kRecovery)),
+                           fmt::format("{:g} s after the last fault has ended, {}{}",
+                                       std::chrono::duration<double>(limit).count(),
+                                       invocation_text(call->invocation), outcome_text(*call)));
+}
+
 std::optional<std::string> Runner::Parts::drive_api(const Plan& plan) {
   record_opening(plan, *api_, recorder_);
   const bool settles = settle_in(plan.script) < plan.script.size();
@@ -103,10 +135,11 @@ std::optional<std::string> Runner::Parts::drive_api(const Plan& plan) {
   }
   // A call that the run has given up may still be in the store.
   const auto may_be_open = [](const ApiCall& call) { return call.reply.fatal != FatalEnd::kNone; };
-  if (!offer_.is_in_memory || has_lost_stretch_ ||
-      std::ranges::any_of(bare_history().api_calls, may_be_open)) {
+  if (has_lost_stretch_ || std::ranges::any_of(bare_history().api_calls, may_be_open)) {
     return std::nullopt;
   }
+  require_failed_calls();
+  if (!offer_.is_in_memory) return std::nullopt;
   if (std::optional<std::string> failure = close_store_of_run(*api_)) {
     recorder_.record_failure(std::string(to_string(StoreFailure::Kind::kCrash)),
                              *std::move(failure));

@@ -2,10 +2,16 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
+#include <span>
 #include <utility>
 
 #include "checker/model/call_errors.h"
+#include "checker/model/replicas.h"
 #include "checker/visible.h"
+#include "harness/run/network/network_run.h"
+#include "harness/store/network_steps.h"
+#include "harness/workload/table/gap_table.h"
 
 namespace causalcheck {
 namespace {
@@ -16,8 +22,7 @@ void note_bare_keys(const ApiCall& call, Coverage& coverage) {
   if (verb != ApiVerb::kEntries && row_of(verb).group != ApiGroup::kMove) return;
   const Datum& row = verb == ApiVerb::kEntries ? call.reply.result.at(0) : call.reply.result;
   if (!row.is_text() && !row.is_number()) return;
-  coverage.left_out.try_emplace("the values of " + call.invocation.method(),
-                                "it returned keys alone; return [key, value] pairs");
+  note_gap(coverage.left_out, Gap::kValuesOfMethod, call.invocation.method());
 }
 
 /// A list of problems, or an error that is returned, passes for success.
@@ -26,9 +31,7 @@ void note_ignored_invariant(const ApiCall& call, Coverage& coverage) {
   if (call.invocation.verb != ApiVerb::kInvariant || result["$"] == "undefined" ||
       (result.items().empty() && result.members().empty()))
     return;
-  coverage.left_out.try_emplace(
-      "the result of invariant",
-      "it returned " + brief_text(result) + ", and only false or a string fails");
+  note_gap(coverage.left_out, Gap::kResultOfInvariant, {}, brief_text(result));
 }
 
 /// An error is allowed after a fault, and so would hide a lost value for good. This notes a key
@@ -60,10 +63,8 @@ void note_unreadable_keys(const History& history, Coverage& coverage) {
   }
   for (const auto& [key, errors] : by_key) {
     if (errors.last == nullptr || last_success < errors.first->end) continue;
-    coverage.left_out.try_emplace(
-        "unreadable keys",
-        "they may be lost, since get kept raising an error after a fault had ended: " +
-            visible(errors.last->reply.result.text()));
+    note_gap(coverage.left_out, Gap::kUnreadableKeys, {},
+             visible(errors.last->reply.result.text()));
   }
 }
 
@@ -80,8 +81,39 @@ void note_refused_writers(const History& history, Coverage& coverage) {
     ++refusals;
   }
   if (refusals >= kRefusalsOfNoChance && history.faults.empty()) {
-    coverage.left_out.try_emplace("transactions that write",
-                                  "the store refused all those of a run");
+    note_gap(coverage.left_out, Gap::kWritingTransactions);
+  }
+}
+
+/// No error passes in silence unless a fault or the contract accounts for it.
+void note_excused_errors(const History& history, Coverage& coverage) {
+  const Position first_fault = history.faults.empty() ? kNever : history.faults.front().start;
+  for (std::size_t i = 0; i < history.api_calls.size(); ++i) {
+    const ApiCall& call = history.api_calls[i];
+    if (call.reply.status != ApiReply::Status::kThrew || call.end > first_fault) continue;
+    const std::string error =
+        call.invocation.method() + " failed: " + visible(call.reply.result.text());
+    if (model::has_filled_store(i, history))
+      return note_gap(coverage.left_out, Gap::kLargerStore, {}, error);
+    if (model::is_huge_write(i, history))
+      return note_gap(coverage.left_out, Gap::kLongLists, {}, error);
+  }
+}
+
+void note_gaps_of_nodes(const History& history, Coverage& coverage) {
+  const Datum& timers = history.api_calls.front().reply.result["network"]["timers"];
+  if (!can_outlast(timers.at(0).number(), timers.at(1).number()))
+    note_gap(coverage.left_out, Gap::kLongestTimer);
+  std::set<std::uint32_t> rejecting;
+  std::set<std::uint32_t> serving;
+  for (const ApiCall& call : std::span(history.api_calls).subspan(model::settle_in(history))) {
+    if (!call.node || !row_of(call.invocation.verb).only_reads_map()) continue;
+    (call.reply.status == ApiReply::Status::kRejected ? rejecting : serving).insert(*call.node);
+  }
+  for (const std::uint32_t node : rejecting) {
+    if (!serving.contains(node) &&
+        !model::contract_of(offer_in(history), history.declared).sees_latest())
+      note_gap(coverage.left_out, Gap::kUnreadReplica, {}, node_name(node));
   }
 }
 
@@ -97,9 +129,10 @@ void note_run_gaps(const History& history, const TableOffer& offer, Coverage& co
   }
   note_unreadable_keys(history, coverage);
   note_refused_writers(history, coverage);
+  note_excused_errors(history, coverage);
+  if (offer.network) note_gaps_of_nodes(history, coverage);
   if (offer.contract.delivers_once && !history.faults.empty()) {
-    coverage.left_out.try_emplace("duplicates after a fault",
-                                  "from then on any message may come again");
+    note_gap(coverage.left_out, Gap::kDuplicatesAfterFault);
   }
 }
 

@@ -6,6 +6,7 @@
 #include "checker/visible.h"
 #include "harness/run/network/network_run.h"
 #include "harness/run/run_parts.h"
+#include "harness/workload/table/gap_table.h"
 
 namespace causalcheck {
 namespace {
@@ -58,8 +59,7 @@ RunResult Runner::Parts::run_traced_if_needed(const Plan& plan) {
     is_described_ = false;
   }
   if (unrepeatable_.empty() || recorder_.history().api_calls.empty()) return result;
-  result.coverage.left_out["exact replay"] =
-      visible(unrepeatable_) + "; see docs/reference/networks.md#replay";
+  note_gap(result.coverage.left_out, Gap::kExactReplay, {}, visible(unrepeatable_));
   History noted = recorder_.history();
   Datum& offer = noted.api_calls.front().reply.result;
   offer = offer.with("network", offer["network"].with("unrepeatable", unrepeatable_));

@@ -116,6 +116,7 @@ class Runner::Parts {
   void prepare_faults(const Plan& plan, const History* recorded);
   RunResult run_traced_if_needed(const Plan& plan);
   void drive_network(const Plan& plan);
+  void require_failed_calls();
   std::optional<std::string> drive_api(const Plan& plan);
   std::optional<std::string> drive_script(const Plan& plan);
   std::optional<std::string> drive_until_settled(const Plan& plan);

@@ -7,6 +7,8 @@
 
 #include "checker/judge/model_report.h"
 #include "checker/model/contract.h"
+#include "harness/run/failed_calls.h"
+#include "harness/run/retries.h"
 #include "harness/run/schedule/steady_runtime.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/offer.h"
@@ -164,6 +166,37 @@ Result<void> make_settled_reads(std::span<const ScriptEntry> entries, OffersApi&
   if (calls.has_error()) return calls.error();
   recorder.add_api_calls(*calls);
   return {};
+}
+
+std::optional<ApiCall> call_that_keeps_failing(const History& history, OffersApi& api, Time limit,
+                                               bool may_be_down,
+                                               const std::function<bool()>& goes_on) {
+  std::vector<ApiCall> calls = failed_calls(history);
+  SteadyRuntime clock;
+  for (RetryPauses retries(clock, limit); !calls.empty() && goes_on();) {
+    std::set<ClientId> clients;
+    // After a failover, the node of another client may no longer take writes.
+    for (ApiCall& call : calls) {
+      call = {call.invocation, {}, may_be_down ? 0 : call.client};
+      clients.insert(call.client);
+    }
+    // The adapter's exit or hang is reported by whoever owns it.
+    if (renew_connections(clients, api).has_error()) break;
+    Result<std::vector<ApiCall>> made = make_in_sequence(calls, api);
+    if (made.has_error() || made->back().end == 0) break;
+    calls = *std::move(made);
+    std::erase_if(calls, [](const ApiCall& call) { return !call.reply.is_unknown(); });
+    if (calls.empty() || (may_be_down && probe_table(api).has_error())) break;
+    // That write may have given the key of an update a value of another type.
+    if (may_be_down)
+      std::erase_if(calls, [&](const ApiCall& call) {
+        return row_of(call.invocation.verb).group == ApiGroup::kUpdate &&
+               call.invocation.arguments.at(0) ==
+                   probing_calls(offer_in(history)).front().invocation.arguments.at(0);
+      });
+    if (!calls.empty() && !retries.pause()) return calls.front();
+  }
+  return std::nullopt;
 }
 
 Result<void> probe_table(OffersApi& api) {

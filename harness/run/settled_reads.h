@@ -1,5 +1,7 @@
 #pragma once
 
+#include <functional>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -21,6 +23,13 @@ namespace causalcheck {
 [[nodiscard]] Result<void> make_settled_reads(std::span<const ScriptEntry> entries, OffersApi& api,
                                               Recorder& recorder, const AgreementLimits& limits,
                                               bool is_simulated);
+
+/// Repeats the failed_calls of a healed run on new connections, for up to `limit`. Returns one that
+/// never worked, with its last error. No history records them. If `may_be_down`, a store that takes
+/// no write either is left to await_recovery.
+[[nodiscard]] std::optional<ApiCall> call_that_keeps_failing(const History& history, OffersApi& api,
+                                                             Time limit, bool may_be_down,
+                                                             const std::function<bool()>& goes_on);
 
 /// One write of whatever the table has, on a new connection. No history records it.
 /// Errors: the write's.

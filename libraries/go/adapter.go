@@ -133,7 +133,7 @@ func (a *adapter) describe() (_ object, err error) {
 	api["options"], api["clock"], api["probes"] = a.drawn, a.options.Clock, true
 	api["disposable"], api["owned"] = a.options.Disposable || inFolder, a.options.Disposable || inFolder
 	api["cascade"] = a.store.isMap() && contract.TTLMillis == 0 && contract.Durability != "sync"
-	api["overlaps"], api["stretches"] = a.overlaps(), "sequential"
+	api["overlaps"], api["stretches"], api["nests"] = a.overlaps(), "sequential", true
 	if a.overlaps() {
 		api["stretches"], api["bursts"] = "overlapping", true
 	}

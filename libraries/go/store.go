@@ -146,7 +146,7 @@ func (s *store) callHandle(c call, h *handle) (any, error) {
 	if c.method == "commit" || c.method == "rollback" {
 		h.methods = nil
 	}
-	result, err := table.call(c.method, c.args...)
+	result, err := s.callTable(c, table)
 	h.hasPosition = result != nil
 	return result, err
 }

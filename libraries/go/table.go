@@ -66,7 +66,7 @@ type Table[K, V Data] struct {
 	DeletePrefix func(K) error
 
 	Snapshot    func() (Table[K, V], error) // with reads, and optionally Close
-	Begin       func() (Table[K, V], error) // with Put, Commit and Rollback, and optionally Delete and reads
+	Begin       func() (Table[K, V], error) // with Put, Commit and Rollback, and optionally other verbs of a map
 	Commit      func() error
 	Rollback    func() error
 	Iterate     func(Range[K]) (Cursor[K, V], error) // with Next, and optionally Close

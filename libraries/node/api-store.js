@@ -132,11 +132,11 @@ class OpenStore {
     const watch = typeof on === 'number' && this.#watches.get(on);
     if (watch) return this.#callWatch(watch, method, args[0]);
     if (returns === 'h' && method.startsWith('watch')) return this.#watch(new Watch(client, method, args[0], this.encoder, this.contract), Number(handle));
-    if (typeof on === 'number') return this.#callHandle(client, method, returns, args, on);
+    if (returns === 'h') this.#openers.set(Number(handle), client);
+    if (typeof on === 'number') return this.#callHandle(client, method, returns, args, on, handle);
     if (method === 'wait') return (this.prefix ? clock.sleep(args[0]) : clock.wait(args[0], args[1])).then(() => null);
     if (method === 'reconnect') return this.#reconnect(client, args[0]);
     if (method === 'getAt') return this.#callTable(this.table, method, returns, args);
-    if (returns === 'h') this.#openers.set(Number(handle), client);
     if (method === 'reopen') return this.reopen().then(() => null);
     if (method === 'close.whileBusy') return this.#closeWhileBusy();
     const table = this.tableFor(client, on);
@@ -197,15 +197,15 @@ class OpenStore {
     throw new AdapterError('with ack, dequeue has to return an object with a value, or nothing');
   }
 
-  /** @param {string} client @param {string} method @param {string} returns @param {any[]} args @param {number} number */
-  #callHandle(client, method, returns, args, number) {
+  /** @param {string} client @param {string} method @param {string} returns @param {any[]} args @param {number} number @param {number} [made] */
+  #callHandle(client, method, returns, args, number, made) {
     const handle = this.#handles.get(number);
     if (!handle || ((method === 'next' || method === 'prev') && !handle.canMove)) return SKIPPED;
     if (handle.isMessage || method === 'close' || method === 'commit' || method === 'rollback') this.#handles.delete(number);
     if (handle.isMessage) return after(this.tableFor(client, null), (table) => this.#callTable(table, method, returns, [handle.target]));
     if (method === 'close') return after(release(handle), () => null);
     const moves = method === 'next' || method === 'prev' || method === 'seek';
-    if (!moves || !functionOf(handle.target, method)) return this.#callTable(handle.target, method, returns, args);
+    if (!moves || !functionOf(handle.target, method)) return this.#callTable(handle.target, method, returns, args, made);
     handle.canMove = false;  // a cursor without a place must not be moved
     return after(this.#callTable(handle.target, method, returns, args), (row) => {
       handle.canMove = row !== null && row !== this.encoder.absent;

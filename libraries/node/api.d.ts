@@ -25,7 +25,7 @@ export interface Cursor {
 }
 
 /** Its reads show its own writes. `commit` and `rollback` end it, even if they throw. */
-export interface Transaction extends Pick<Verbs, 'get' | 'delete' | 'has' | 'scan' | 'size' | 'entries'> {
+export interface Transaction extends Omit<Verbs, 'put' | 'begin' | 'snapshot'> {
   put(key: Key, value: Value): unknown;
   /** Throws unless all steps that succeeded have taken effect. */
   commit(): unknown;

@@ -239,7 +239,7 @@ class ApiAdapter {
     return {...hello, near_misses: undefined, ...(this.isInFolder && {folder: true, closes: true, remounts: true}),
             served_by: {...base._servedBy('api', table), helpers},
             api: {...offer, options: this.#options, disposable, owned: disposable, probes: true, overlaps: true, cascade,
-                  clock: clock.isInstalled(), stretches: 'overlapping', bursts: true, drains: false, reads_nodes: true}};
+                  clock: clock.isInstalled(), stretches: 'overlapping', bursts: true, nests: true, drains: false, reads_nodes: true}};
   }
 
   #removeFolders() {

@@ -226,7 +226,7 @@ causalcheck_add_mutant(model_views_are_not_transitive FILE model/weak_operations
   TO "false")
 
 causalcheck_add_mutant(model_commit_applies_nothing FILE model/open_transactions.cc
-  FROM "writes.with_call.push_back(as_batch_step(step->invocation));"
+  FROM "writes.with_call.push_back(as_call_of_store(*step, made));"
   TO "{}")
 causalcheck_add_mutant(model_failed_step_is_no_excuse FILE model/open_transactions.cc
   FROM "step->reply.status >= ApiReply::Status::kRejected"

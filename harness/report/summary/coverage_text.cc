@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "checker/visible.h"
+#include "harness/campaign/evidence.h"
 #include "harness/campaign/gaps.h"
 #include "harness/support/text/words.h"
 
@@ -124,6 +125,10 @@ void add_untested_workload(const CampaignSummary& summary, std::vector<Untested>
         {"transaction-lost-updates", fmt::format("lost updates in transactions: {}", why)});
   }
   add_undecided(coverage, all);
+  if (has_few_runs(summary) && summary.broke == 0) {
+    all.push_back({"few-runs", fmt::format("the usual minimum of {} runs: this budget made {}",
+                                           kRunsOfATableMin, summary.runs)});
+  }
   if (!coverage.decided.empty() || !coverage.api_calls.empty()) return;
   add_never_called(summary, all);
   add_missing_methods(coverage, all);

@@ -42,6 +42,13 @@ std::string printable_message(const std::string& message) {
 
 }  // namespace
 
+ClientId client_of(const ScriptEntry& entry) { return client_index(entry.client).value_or(0); }
+
+std::int64_t patience_of(const ScriptEntry& entry) {
+  constexpr std::uint32_t kDefaultCallWaitMs = 1000;
+  return entry.timing.wait_ms.value_or(kDefaultCallWaitMs);
+}
+
 NetworkDriver::NetworkDriver(OffersApi& api, History history, bool is_stepwise,
                              std::function<void()> on_progress)
     : api_(api),
@@ -72,6 +79,30 @@ void NetworkDriver::wait_for(const NetworkTiming& timing, const NetworkChange* c
   }
   waits_for_crash_ = step.until == kCrash;
   add(step);
+}
+
+void NetworkDriver::idle(std::int64_t ms) {
+  const std::int64_t most =
+      report_.shortest_timer == 0
+          ? 30'000
+          : 2000 * std::min<std::int64_t>(report_.shortest_timer, kNetworkWaitMsMax);
+  const std::int64_t now = report_.now.ms;
+  for (ms = std::min<std::int64_t>(ms, kNetworkWaitMsMax); ms > most; ms -= most) {
+    wait_for({.after_ms = static_cast<std::uint32_t>(most)});
+    if (!flush()) return;
+  }
+  report_.now.ms = now;  // so that the number of requests changes no later wait
+  wait_for({.after_ms = static_cast<std::uint32_t>(ms)});
+}
+
+// The trials and the ending repeat their writes, but such a set gets each element once.
+const Invocation& NetworkDriver::with_new_element(const Invocation& call) {
+  if (!offer_.network->is_grow_only || call.verb != ApiVerb::kPut ||
+      elements_.insert(call.arguments.at(0)).second)
+    return call;
+  const Datum element = Datum::of_number(static_cast<double>(kScriptEntriesMax + calls_));
+  return renumbered_.emplace_back(
+      Invocation{call.verb, call.way, Datum::of_list({element, element})});
 }
 
 void NetworkDriver::change(const NetworkChange& change) {
@@ -171,7 +202,7 @@ void NetworkDriver::call(const Invocation& call, ClientId client, std::int64_t p
        .node = at_home % nodes_,
        .count = moves_on ? nodes_ : 1,
        .client = client,
-       .call = &call});
+       .call = &with_new_element(call)});
   await(client, patience_ms);
 }
 

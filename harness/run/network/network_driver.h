@@ -1,9 +1,11 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "checker/history.h"
@@ -13,6 +15,10 @@
 #include "harness/workload/plan/call_script.h"
 
 namespace causalcheck {
+
+[[nodiscard]] ClientId client_of(const ScriptEntry& entry);
+/// How long the script waits for the call of `entry`.
+[[nodiscard]] std::int64_t patience_of(const ScriptEntry& entry);
 
 /// Translates calls and changes of the network into the steps of a library, and its reports into a
 /// history. Steps are collected until `flush`, so that a run needs few requests.
@@ -24,6 +30,8 @@ class NetworkDriver {
 
   /// Lets time pass until an entry is due. `change` is the entry's, if it has one.
   void wait_for(const NetworkTiming& timing, const NetworkChange* change = nullptr);
+  /// Lets time pass. A long time takes several requests, so that none of them seems to hang.
+  void idle(std::int64_t ms);
   /// Leaves out a fault that the contract rules out.
   void change(const NetworkChange& change);
   /// Waits up to `patience_ms` for its end. Without an end by the client's next call, its outcome
@@ -65,6 +73,7 @@ class NetworkDriver {
   };
 
   void add(const NetworkStep& step);
+  const Invocation& with_new_element(const Invocation& call);
   void change_links(const NetworkChange& change);
   void change_node(const NetworkChange& change, std::uint32_t node);
   void start(std::uint32_t node);
@@ -94,6 +103,8 @@ class NetworkDriver {
   std::vector<Change> changes_{};
   std::uint32_t calls_ = 0;
   std::vector<std::optional<std::uint32_t>> last_call_{};  // by client, while it may be open
+  std::set<Datum> elements_{};                             // of a set that only grows
+  std::deque<Invocation> renumbered_{};
   bool waits_for_crash_ = false;
   NodeMask down_ = 0;
   NodeMask paused_ = 0;

@@ -11,32 +11,21 @@
 
 #include "checker/explain/call_text.h"
 #include "checker/judge/failure_cause.h"
-#include "checker/judge/model_report.h"
 #include "checker/model/map_state.h"
 #include "checker/model/model.h"
 #include "harness/run/network/network_driver.h"
+#include "harness/run/network/network_ending.h"
 #include "harness/support/text/words.h"
 #include "harness/workload/plan/script_rules.h"
-#include "harness/workload/table/probing_calls.h"
 #include "harness/workload/table/queue_drain.h"
 
 namespace causalcheck {
 namespace {
 
-constexpr std::int64_t kDefaultCallWaitMs = 1000;
 // Longer chains of messages, each sent on receipt of the one before, are watched, and then a
 // failure.
 constexpr std::uint32_t kWatchedDepth = 24;
 constexpr std::uint32_t kEndlessDepth = 2000;
-
-ClientId client_of(const ScriptEntry& entry) { return client_index(entry.client).value_or(0); }
-
-bool has_finished(const ApiCall& call) { return !call.reply.is_unknown(); }
-
-/// Whether it never had an answer, not even an error.
-bool is_silent(const ApiCall& call) {
-  return call.reply.is_unknown() && call.reply.result.text().empty();
-}
 
 class NetworkScript {
  public:
@@ -48,6 +37,9 @@ class NetworkScript {
 
   NetworkRun run(const CallScript& script) && {
     const std::size_t settle = settle_in(script);
+    if (settle < script.size())
+      ending_.emplace(driver_, std::span(script).subspan(settle), lag_ms_);
+    has_older_ending_ = !ending_ || script[settle].awaits == ScriptEntry::Await::kNo;
     std::multimap<Position, const ScriptEntry*> spans;  // by their ends
     for (const ScriptEntry& entry : std::span(script).first(std::min(settle + 1, script.size()))) {
       for (; !spans.empty() && (entry.start == 0 || spans.begin()->first < entry.start);
@@ -57,8 +49,8 @@ class NetworkScript {
       if (make(entry) && entry.start != 0) spans.emplace(entry.end, &entry);
     }
     for (const auto& [end, entry] : spans) driver_.await(client_of(*entry), patience_of(*entry));
-    if (settle < script.size()) {
-      this->settle(script[settle], std::span(script).subspan(settle + 1));
+    if (ending_) {
+      report_ = std::move(*ending_).run();
     } else {
       driver_.wait_for({});
     }
@@ -69,15 +61,8 @@ class NetworkScript {
   }
 
  private:
-  [[nodiscard]] static std::int64_t patience_of(const ScriptEntry& entry) {
-    return entry.timing.wait_ms.value_or(kDefaultCallWaitMs);
-  }
   [[nodiscard]] std::vector<ApiCall>& calls() { return driver_.history().api_calls; }
   [[nodiscard]] std::int64_t now() const { return driver_.report().now.ms; }
-  void wait(std::int64_t ms) {
-    driver_.wait_for(
-        {.after_ms = static_cast<std::uint32_t>(std::min<std::int64_t>(ms, kNetworkWaitMsMax))});
-  }
 
   /// Returns whether it is a call that may still be open.
   bool make(const ScriptEntry& entry) {
@@ -87,17 +72,31 @@ class NetworkScript {
     if (is_change) {
       driver_.change(entry.change);
     } else if (verb == ApiVerb::kWait) {
-      wait(static_cast<std::int64_t>(
-          std::min<double>(entry.invocation.arguments.at(0).number(), kNetworkWaitMsMax)));
+      let_time_pass(entry);
     } else if (verb == ApiVerb::kDrain) {
       drain(client_of(entry), patience_of(entry));
+    } else if (verb == ApiVerb::kSettle) {
+      return false;
     } else if (entry.awaits != ScriptEntry::Await::kNo) {
-      repeat(entry);
-    } else if (verb != ApiVerb::kSettle) {
+      has_older_ending_ ? repeat(entry) : ending_->await_write(entry);
+    } else {
       driver_.call(entry.invocation, client_of(entry), entry.start == 0 ? patience_of(entry) : 0);
       return true;
     }
     return false;
+  }
+
+  /// With `awaits`, the longest timer fires too, unless the shortest makes that too costly.
+  void let_time_pass(const ScriptEntry& entry) {
+    auto ms = static_cast<std::int64_t>(
+        std::min<double>(entry.invocation.arguments.at(0).number(), kNetworkWaitMsMax));
+    if (entry.awaits != ScriptEntry::Await::kNo && driver_.flush()) {
+      const NetworkReport& seen = driver_.report();
+      if (can_outlast(static_cast<double>(seen.shortest_timer),
+                      static_cast<double>(seen.longest_timer)))
+        ms = std::max(ms, seen.longest_timer + 1);
+    }
+    driver_.idle(ms);
   }
 
   /// Until it succeeds, and a get until it finds a value.
@@ -121,7 +120,7 @@ class NetworkScript {
         call.outlasted_lag = call.reply.is_ok();
         return;
       }
-      wait(1 + spent / 6);
+      driver_.idle(1 + spent / 6);
     }
   }
 
@@ -136,14 +135,14 @@ class NetworkScript {
         Datum::of_list({Datum::of_number(ms), Datum::of_boolean(false)});
     // A store may look for such messages only now and then.
     const auto least = static_cast<std::int64_t>(ms);
-    wait(least + std::min(driver_.report().longest_timer, 30 * least));
+    driver_.idle(least + std::min(driver_.report().longest_timer, 30 * least));
   }
 
   /// Heals the network first, since a queue that is cut off would seem to have lost its messages.
   void drain(ClientId client, std::int64_t patience_ms) {
     driver_.change({});
     if (!driver_.flush()) return;
-    wait(2 * patience_ms);
+    driver_.idle(2 * patience_ms);
     await_redelivery(patience_ms);
     driver_.mark(ApiVerb::kSettle, patience_ms);
     if (!driver_.flush()) return;
@@ -156,7 +155,7 @@ class NetworkScript {
         send_or_drain({&whole, 1}, offer, [&](std::span<ApiCall> one) -> Result<std::size_t> {
           const Invocation& call = one.front().invocation;
           if (call.verb == ApiVerb::kWait) {
-            wait(static_cast<std::int64_t>(call.arguments.at(0).number()));
+            driver_.idle(static_cast<std::int64_t>(call.arguments.at(0).number()));
           } else {
             driver_.call(call, client, patience_ms);
           }
@@ -174,179 +173,6 @@ class NetworkScript {
     recorded = {whole.invocation, whole.reply, client, recorded.start, recorded.end};
   }
 
-  /// How long a correct store may need. Gossip may reach each peer by chance, and a backoff grows
-  /// with the outage.
-  [[nodiscard]] std::int64_t time_to_recover(std::int64_t failover_ms) const {
-    if (driver_.offer().network->is_real_time) return std::max(lag_ms_, 5 * failover_ms);
-    const std::int64_t rounds = std::int64_t{20} * driver_.offer().network->nodes;
-    const std::int64_t tick = driver_.report().shortest_timer;
-    const std::int64_t longest = driver_.report().longest_timer;
-    return std::max({lag_ms_, std::int64_t{10'000}, 1000 * tick, rounds * failover_ms, 2 * now(),
-                     std::min(rounds * longest, std::max(10 * longest, 20'000 * tick))});
-  }
-
-  void settle(const ScriptEntry& entry, std::span<const ScriptEntry> reads) {
-    const std::int64_t failover_ms = patience_of(entry);
-    driver_.change({});
-    wait(2);  // what was held arrives
-    driver_.mark(ApiVerb::kSettle, kCallPatienceMs + failover_ms);
-    if (!driver_.flush()) return;
-    first_pause_ = std::max(
-        {kCallPatienceMs + std::int64_t{0}, failover_ms / 2, driver_.report().shortest_timer});
-    limit_ms_ = time_to_recover(failover_ms);
-    if (!reads.empty()) read_until_agreed(reads);
-    if (!driver_.flush() || (report_ && report_->verdict == Verdict::kBreaks)) return;
-    write_everywhere();
-  }
-
-  /// Calls `round(patience, is_last)` until it returns true.
-  template <class Round>
-  void repeat_rounds(const Round& round) {
-    constexpr std::int64_t kLimitsOfRest = 4;
-    const std::int64_t began = now();
-    has_finished_.clear();
-    was_served_ = false;
-    for (std::int64_t pause = first_pause_;; pause += pause / 2) {
-      const std::size_t first = calls().size();
-      const bool is_last = now() - began >= limit_ms_;
-      // The calls that earlier rounds have given up may be what starves the others.
-      if (is_last && std::ranges::count(has_finished_, false) > 0 &&
-          !driver_.offer().network->is_real_time) {
-        wait(kLimitsOfRest * limit_ms_);
-      }
-      if (round(2 * pause, is_last) || is_last || !driver_.flush()) return;
-      driver_.retract_from(first);
-      wait(pause);
-    }
-  }
-
-  [[nodiscard]] static bool is_refused(const ApiCall& call) {
-    // An operation of the user's may be refused for its arguments.
-    return call.reply.status == ApiReply::Status::kRejected &&
-           call.invocation.verb != ApiVerb::kOperation;
-  }
-
-  /// Whether each call from `first` on has finished in some round, and not all were refused. In the
-  /// last round, anything else is a failure.
-  bool have_finished(std::size_t first, bool is_last) {
-    driver_.give_up_calls();
-    const auto round = std::span(calls()).subspan(first);
-    has_finished_.resize(round.size());
-    for (std::size_t i = 0; i < round.size(); ++i) {
-      if (!has_finished(round[i])) continue;
-      has_finished_[i] = true;
-      was_served_ = was_served_ || !is_refused(round[i]);
-    }
-    auto stuck = round.begin() + (std::ranges::find(has_finished_, false) - has_finished_.begin());
-    if (stuck == round.end() && !was_served_) stuck = round.begin();
-    if (stuck == round.end()) return true;
-    if (!is_last) return false;
-    const std::string outcome = stuck->reply.result.text().empty() && !is_refused(*stuck)
-                                    ? " does not finish"
-                                    : outcome_text(*stuck);
-    const std::string where =
-        is_refused(*stuck) ? "every node" : node_name(stuck->node.value_or(0));
-    driver_.record_failure(kNoProgress,
-                           fmt::format("{} ms after the last fault has ended, {} at {}{}",
-                                       grouped(static_cast<std::uint64_t>(limit_ms_)),
-                                       invocation_text(stuck->invocation), where, outcome));
-    return false;
-  }
-
-  /// Whether equal reads from `first` on have equal results, which is faster than the checker.
-  bool seem_to_agree(std::size_t first) {
-    const auto round = std::span(calls()).subspan(first);
-    return std::ranges::all_of(round, [&](const ApiCall& call) {
-      if (call.invocation.verb != ApiVerb::kGet || !call.reply.is_ok()) return true;
-      const auto earliest = std::ranges::find_if(round, [&](const ApiCall& other) {
-        return other.reply.is_ok() && other.invocation == call.invocation;
-      });
-      return earliest->reply.result == call.reply.result;
-    });
-  }
-
-  /// Whether more time could change its verdict.
-  [[nodiscard]] static bool may_only_lag(const Report& report) {
-    return report.verdict == Verdict::kBreaks &&
-           std::ranges::all_of(all_violations(report), [](const Violation* one) {
-             return one->guarantee == Guarantee::kConvergence ||
-                    one->guarantee == Guarantee::kNoLostWrites ||
-                    one->guarantee == Guarantee::kNoLostUpdates;
-           });
-  }
-
-  void read_until_agreed(std::span<const ScriptEntry> reads) {
-    constexpr std::uint32_t kRoundsUnchecked = 4;
-    const bool may_lag = !driver_.contract().sees_latest();
-    if (may_lag && !is_claimed(driver_.history().declared, Guarantee::kConvergence)) return;
-    std::uint32_t rounds = 0;
-    repeat_rounds([&](std::int64_t patience_ms, bool is_last) {
-      const std::size_t first = calls().size();
-      for (const ScriptEntry& read : reads)
-        driver_.call(read.invocation, client_of(read), patience_ms);
-      if (!driver_.flush() || !have_finished(first, is_last)) return false;
-      const auto round = std::span(calls()).subspan(first);
-      if (!is_last &&
-          (!std::ranges::all_of(round, &has_finished) || std::ranges::all_of(round, &is_refused)))
-        return false;
-      if (may_lag && !is_last && ++rounds != kRoundsUnchecked && !seem_to_agree(first) &&
-          !driver_.contract().evicts)
-        return false;
-      Report report = judge_against_model(driver_.history());
-      if (may_lag && !is_last && may_only_lag(report)) return false;
-      report_ = std::move(report);
-      return true;
-    });
-  }
-
-  /// One call of each other method of a map or a queue that has been left without an answer.
-  std::vector<Invocation> unanswered_methods() {
-    std::vector<Invocation> methods;
-    for (const ApiCall& call : calls()) {
-      if (!is_silent(call)) continue;
-      Invocation made = call.invocation;
-      if (made.verb == ApiVerb::kDrain) made = {ApiVerb::kDequeue};
-      const bool is_other = (row_of(made.verb).is_on_map() || made.verb == ApiVerb::kDequeue) &&
-                            made.on.is_null() && made.verb != ApiVerb::kPut &&
-                            made.verb != ApiVerb::kGet;
-      const auto is_alike = [&made](const Invocation& one) {
-        return one.method() == made.method();
-      };
-      if (is_other && std::ranges::none_of(methods, is_alike)) {
-        methods.push_back(made);
-      }
-    }
-    return methods;
-  }
-
-  // No later read could show these writes, so they are recorded only if they fail.
-  void write_everywhere() {
-    std::vector<Invocation> probes = unanswered_methods();
-    probes.insert(probes.begin(), probing_calls(driver_.offer()).front().invocation);
-    const ClientId nodes = driver_.offer().network->nodes;
-    repeat_rounds([&](std::int64_t patience_ms, bool is_last) {
-      const std::size_t first = calls().size();
-      for (const Invocation& probe : probes) {
-        for (ClientId client = 0; client < nodes; ++client)
-          driver_.call(probe, client, patience_ms);
-      }
-      if (!driver_.flush()) return false;
-      driver_.give_up_calls();
-      // The other methods may fail for their arguments, so any answer will do.
-      has_finished_.resize(calls().size() - first);
-      for (std::size_t i = nodes; i < has_finished_.size(); ++i) {
-        if (!is_silent(calls()[first + i])) has_finished_[i] = true;
-      }
-      const bool has_passed = have_finished(first, is_last);
-      const auto is_hidden = [has_passed](const ApiCall& call) {
-        return has_passed || call.reply.is_ok();
-      };
-      const auto round = calls().begin() + static_cast<std::ptrdiff_t>(first);
-      calls().erase(std::remove_if(round, calls().end(), is_hidden), calls().end());
-      return has_passed;
-    });
-  }
-
   void check_depth() {
     constexpr std::int64_t kWatchMs = 40;
     if (driver_.contract().has_endless_messages) return;
@@ -360,7 +186,7 @@ class NetworkScript {
             fmt::format("the nodes send messages without end: each of {} in a row caused the next",
                         grouped(kEndlessDepth)));
       }
-      wait(std::clamp<std::int64_t>(before / 2, kWatchMs, kEndlessDepth / 4));
+      driver_.idle(std::clamp<std::int64_t>(before / 2, kWatchMs, kEndlessDepth / 4));
       if (!driver_.flush()) return;
     }
   }
@@ -368,10 +194,8 @@ class NetworkScript {
   NetworkDriver driver_;
   const std::int64_t lag_ms_;
   std::uint32_t watched_depth_ = kWatchedDepth;
-  std::vector<bool> has_finished_{};  // in some round, by the place of a call in its round
-  bool was_served_ = false;
-  std::int64_t first_pause_ = 0;
-  std::int64_t limit_ms_ = 0;
+  std::optional<NetworkEnding> ending_{};
+  bool has_older_ending_ = false;
   std::optional<Report> report_{};
 };
 
@@ -380,6 +204,12 @@ class NetworkScript {
 NetworkRun run_on_network(const CallScript& script, OffersApi& api, History opened,
                           const NetworkRunOptions& options) {
   return NetworkScript(api, std::move(opened), options).run(script);
+}
+
+bool can_outlast(double shortest_timer_ms, double longest_timer_ms) {
+  constexpr double kIdleTicksMax = 400'000;
+  return longest_timer_ms < kNetworkWaitMsMax &&
+         longest_timer_ms <= kIdleTicksMax * shortest_timer_ms;
 }
 
 std::string unrepeatable_node(const History& first, const History& second) {

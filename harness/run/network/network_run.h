@@ -25,12 +25,12 @@ struct NetworkRunOptions {
 };
 
 /// Runs `script` on nodes that were just reset. `opened` has only ApiVerb::kOpen.
-///
-/// At ApiVerb::kSettle all faults end. The reads after it are repeated, with longer and longer
-/// pauses, until they finish and agree, and only their last round is recorded. Then a write has to
-/// finish at each node, and messages that answer each other have to die down.
+/// After NetworkEnding, messages that answer each other have to die down.
 [[nodiscard]] NetworkRun run_on_network(const CallScript& script, OffersApi& api, History opened,
                                         const NetworkRunOptions& options);
+
+/// Whether a run can wait for the longest timer, while the shortest one keeps firing.
+[[nodiscard]] bool can_outlast(double shortest_timer_ms, double longest_timer_ms);
 
 /// The first difference between two histories of one plan, as a sentence that names a node. Empty
 /// if there is none. Messages are compared only if both have them.

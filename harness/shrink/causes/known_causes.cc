@@ -92,7 +92,10 @@ void drop_transactions_with(const ScriptFeature& feature, CallScript& script) {
   std::set<double> handles;
   for (const ScriptEntry& entry : script) {
     const Invocation& call = entry.invocation;
-    if (row_of(call.verb).group == ApiGroup::kTransaction && feature_of_call(call) == feature) {
+    // A cursor that stayed open would keep its transaction from ending.
+    const bool is_needed = row_of(call.verb).group == ApiGroup::kTransaction ||
+                           (call.verb == ApiVerb::kClose && call.on.is_number());
+    if (is_needed && feature_of_call(call) == feature) {
       handles.insert(call.verb == ApiVerb::kBegin ? call.handle : call.on.number());
     }
   }

@@ -115,4 +115,21 @@ void reduce_network_script(ScriptTrials& trials, std::uint32_t nodes) {
   }
 }
 
+bool shrink_with_short_endings(ScriptTrials& trials, const std::function<bool()>& shrink) {
+  using enum ScriptEntry::Await;
+  const auto with_ending = [](CallScript script, ScriptEntry::Await from, ScriptEntry::Await to) {
+    const std::size_t settle = settle_in(script);
+    if (settle < script.size() && script[settle].awaits == from) script[settle].awaits = to;
+    return script;
+  };
+  const CallScript whole = trials.script();
+  trials.begin_with(with_ending(whole, kLag, kLink));
+  if (trials.script() == whole) return shrink();
+  const bool is_finished = shrink();
+  const CallScript shrunk = with_ending(trials.script(), kLink, kLag);
+  if (trials.has_failed() && (shrunk == trials.script() || trials.attempt_anyway(shrunk)))
+    return is_finished;
+  return trials.attempt_anyway(whole) && shrink();
+}
+
 }  // namespace causalcheck

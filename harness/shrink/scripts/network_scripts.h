@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 
 #include "harness/shrink/scripts/script_trials.h"
 
@@ -10,5 +11,9 @@ namespace causalcheck {
 /// far as it still fails. Elections depend on the clock, so it first keeps the time of what it
 /// removes.
 void reduce_network_script(ScriptTrials& trials, std::uint32_t nodes);
+
+/// Returns what `shrink` does. Nodes get many virtual minutes to recover, which is too slow for
+/// candidates. So only the result gets them; if it then passes, `shrink` starts again with them.
+bool shrink_with_short_endings(ScriptTrials& trials, const std::function<bool()>& shrink);
 
 }  // namespace causalcheck

@@ -384,9 +384,9 @@ std::optional<ShrinkResult> shrink_script(const RunnerSource& runners, const Fai
   }
   const std::optional<Violation>& wrong = failed.report[Guarantee::kModel].violation;
   if (cause != nullptr && wrong) *cause = trials.name_cause(failed.plan, failed.history, *wrong);
-  const bool is_finished =
-      ScriptShrinker(trials, std::move(lagging), on_threads, options.time, offer)
-          .run(failed, symptom);
+  const bool is_finished = shrink_with_short_endings(trials, [&] {
+    return ScriptShrinker(trials, lagging, on_threads, options.time, offer).run(failed, symptom);
+  });
   std::optional<ShrinkResult> result = trials.result();
   if (!result) return result;
   result->events_before = failed.report.counts.publishes + failed.report.counts.observes;

@@ -153,7 +153,7 @@ std::vector<CallScript> plainer_at(const CallScript& script, std::size_t place) 
   variants.add().reconnects = false;
   variants.add().is_unanswered = false;
   variants.add().sent = 0;
-  variants.add().awaits = ScriptEntry::Await::kNo;
+  if (entry.invocation.verb != ApiVerb::kSettle) variants.add().awaits = ScriptEntry::Await::kNo;
   for (std::size_t i = 0; i < entry.faults.size(); ++i) variants.add().faults[i].how = 0;
   return std::move(variants).take();
 }

@@ -132,6 +132,7 @@ Datum OpenApiStore::offer() const {
       {"clock", Datum::of_boolean(table_->clock.value_or(true))},
       {"stretches", "sequential"},
       {"bursts", Datum::of_boolean(true)},
+      {"nests", Datum::of_boolean(true)},
   });
   const bool is_queue = function_for(table_->verbs, {ApiVerb::kDequeue}) != nullptr;
   return is_queue ? offer.with("drains", Datum::of_boolean(false)) : offer;
@@ -392,9 +393,10 @@ std::vector<Invocation> OpenApiStore::closings() {
   for (const auto& [handle, watch] : watches_) {
     all.push_back({.verb = ApiVerb::kClose, .on = Datum::of_number(handle)});
   }
-  for (const auto& [number, handle] : handles_) {
-    if (handle.is_transaction)
-      all.push_back({.verb = ApiVerb::kClose, .on = Datum::of_number(number)});
+  // The newest comes first, since a cursor may belong to an earlier handle.
+  for (auto handle = handles_.rbegin(); handle != handles_.rend(); ++handle) {
+    if (handle->second.table != nullptr)
+      all.push_back({.verb = ApiVerb::kClose, .on = Datum::of_number(handle->first)});
   }
   return all;
 }

@@ -12,7 +12,9 @@
 #include "checker/visible.h"
 #include "harness/run/decided_calls.h"
 #include "harness/workload/plan/aim.h"
+#include "harness/workload/survey/checked_trials.h"
 #include "harness/workload/survey/network_pace.h"
+#include "harness/workload/table/gap_table.h"
 #include "harness/workload/table/run_kinds.h"
 
 namespace causalcheck {
@@ -33,7 +35,7 @@ Plan trial_plan(const Plan& like, const std::map<std::string, std::uint32_t>& op
 /// Whether the store has accepted a text as long as a cascade's value with this much filler.
 bool fits_cascade_values(const Pools& pools, std::size_t filler_bytes) {
   constexpr std::size_t kCascadeValueBytes = 80;
-  return !pools.left_out.contains("long values") ||
+  return !pools.left_out.contains(gap_text(Gap::kLongValues)) ||
          std::ranges::any_of(pools.unusual_values, [filler_bytes](const Datum& value) {
            return value.text().size() >= kCascadeValueBytes + filler_bytes;
          });
@@ -96,6 +98,7 @@ ApiPlanner::Surveyed& ApiPlanner::surveyed(const Plan& like, const Options& opti
   offer.nodes = offer_.nodes;
   offer.settles = offer_.settles;
   offer.takes_bursts = offer_.takes_bursts;
+  offer.nests_handles = offer_.nests_handles;
 
   offer.needs_cascades = offer_.needs_cascades;
   if (offer.network)
@@ -109,8 +112,13 @@ ApiPlanner::Surveyed& ApiPlanner::surveyed(const Plan& like, const Options& opti
     store.menu = menu_of(offer, declared, is_known ? usual->pools : pools_for(offer));
     if (has_opened && offer.network) {
       store.menu.network = measure_network(store.menu, trial_plan(like, options), trials_);
-    } else if (has_opened) {
+    }
+    if (has_opened && !(offer.network && offer.network->is_real_time)) {
       store.menu.pools = survey_limits(store.menu, variety_, trial_plan(like, options), trials_);
+      survey_handles(store.menu, trial_plan(like, options), trials_);
+      try_all_reads(store.menu, variety_, trial_plan(like, options), trials_);
+    }
+    if (has_opened && !offer.network) {
       store.capacity.emplace(store.menu, variety_, trial_plan(like, options), trials_);
     }
     if (!offer_.probe_failure.empty() && options.empty()) {

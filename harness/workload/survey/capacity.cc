@@ -7,6 +7,7 @@
 
 #include "checker/checker.h"
 #include "harness/workload/survey/legal_variation.h"
+#include "harness/workload/table/gap_table.h"
 
 namespace causalcheck {
 namespace {
@@ -60,10 +61,9 @@ void CapacitySurvey::finish() {
   Pools& pools = bounded_.emplace(menu_).pools;
   pools.keys_max = first.kept / kRoomOfAKey;
   pools.has_long_lists = false;
-  pools.left_out["many keys"] = fmt::format(
-      "no run had more than {} keys, because the store kept {} of {}; if it is a cache, declare "
-      "its capacity, and otherwise declare evicts: false",
-      pools.keys_max, first.kept, kManyKeysMax);
+  note_gap(pools.left_out, Gap::kManyKeys, {},
+           fmt::format("no run had more than {} keys, because the store kept {} of {}",
+                       pools.keys_max, first.kept, kManyKeysMax));
 }
 
 CapacitySurvey::Filled CapacitySurvey::fill(std::size_t count, TrialScript::Length length) {

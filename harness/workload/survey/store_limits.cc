@@ -12,16 +12,14 @@
 #include "checker/model/call_errors.h"
 #include "checker/model/map_state.h"
 #include "checker/model/model.h"
-#include "harness/run/coverage.h"
 #include "harness/workload/survey/legal_variation.h"
+#include "harness/workload/table/gap_table.h"
 
 namespace causalcheck {
 namespace {
 
 constexpr std::size_t kLongList = model::kUsualListMax;
 constexpr std::size_t kShortValueMax = 100;  // bytes
-constexpr const char* kMomentOfExpiry = "the moment of expiry";
-constexpr const char* kLongTtls = "times to live of 26 days";
 
 /// A first run makes all probes, and takes the store's legal limits out of the pools. If anything
 /// in it was wrong, a second one makes the probes that remain, and has to pass the checker.
@@ -142,15 +140,19 @@ class Survey : TrialScript {
   [[nodiscard]] const Datum& plain_key(std::size_t i) const { return pools_.families[0].keys[i]; }
 
   static bool is_untried(const ApiCall& call) { return call.start == 0 || model::is_fatal(call); }
-  static bool is_refused(const ApiCall& call) { return is_clean_refusal(call) || is_untried(call); }
-  void leave_out(const std::string& what, const ApiCall& refused) {
+  /// A node may reject any call, so that shows no limit.
+  [[nodiscard]] bool is_refused(const ApiCall& call) const {
+    if (menu_.offer.network && call.reply.status == ApiReply::Status::kRejected) return false;
+    return is_clean_refusal(call) || is_untried(call);
+  }
+  void leave_out(Gap what, const ApiCall& refused, const std::string& family = {}) {
     has_refused_ = true;
     if (refused.invocation.verb == ApiVerb::kPut &&
         refused.reply.status == ApiReply::Status::kRejected) {
       pools_.rejected_puts.push_back(refused.invocation.arguments);
     }
-    pools_.left_out.try_emplace(
-        what, refused.start == 0 ? refused.reply.result.text() : failed_call_text(refused));
+    note_gap(pools_.left_out, what, family,
+             refused.start == 0 ? refused.reply.result.text() : failed_call_text(refused));
   }
 
   bool new_store_takes(const Invocation& method, const Datum& arguments) {
@@ -191,7 +193,7 @@ class Survey : TrialScript {
       const std::span gets(all + first + count, count);
       drop_refused_keys(family, puts, gets);
       if (scans && is_untried(all[first + 2 * count])) {
-        leave_out("some keys of the family " + family.name, all[first + 2 * count]);
+        leave_out(Gap::kRefusedKeys, all[first + 2 * count], family.name);
         family.keys.clear();
       } else if (family.may_differ) {
         drop_if_it_varies(family, puts, gets,
@@ -207,7 +209,7 @@ class Survey : TrialScript {
       const bool is_stored = gets[i].reply.result == puts[i].invocation.arguments.at(1);
       if (!is_stored && is_refused_put(puts[i])) {
         refused.push_back(&puts[i]);
-      } else if ((gets[i].reply.status == ApiReply::Status::kRejected &&
+      } else if ((gets[i].reply.status == ApiReply::Status::kRejected && is_refused(gets[i]) &&
                   !is_passing_refusal(gets[i])) ||
                  is_untried(gets[i])) {
         refused.push_back(&gets[i]);
@@ -216,7 +218,7 @@ class Survey : TrialScript {
     if (refused.empty()) return;
     for (const ApiCall* const call : refused)
       std::erase(family.keys, call->invocation.arguments.at(0));
-    leave_out("some keys of the family " + family.name, *refused.front());
+    leave_out(Gap::kRefusedKeys, *refused.front(), family.name);
   }
 
   // One result that no folding explains keeps the family, and the checker then rejects it.
@@ -240,8 +242,7 @@ class Survey : TrialScript {
       differs = "some of them are one key";
     if (differs.empty()) return;
     family.keys.clear();
-    pools_.left_out["keys of the family " + family.name] =
-        differs + "; if that is not by design, list the family in the contract's keys";
+    note_gap(pools_.left_out, Gap::kFoldedKeys, family.name, differs);
   }
 
   // A stale read says nothing about keys. Only the value of another key shows that they are folded.
@@ -290,14 +291,14 @@ class Survey : TrialScript {
         const bool is_harmless = is_unchanged && calls[put + 2].reply.is_ok();
         if (!is_refused_put(calls[put]) || !(is_harmless || is_untried(calls[put + 2]))) continue;
         const Datum& value = calls[put].invocation.arguments.at(1);
-        leave_out(value.json().size() > kShortValueMax ? "long values" : "unusual values",
+        leave_out(value.json().size() > kShortValueMax ? Gap::kLongValues : Gap::kUnusualValues,
                   calls[put]);
         std::erase(pools_.unusual_values, value);
       }
     });
   }
 
-  void try_edge(const Invocation& method, Datum argument, bool Pools::*flag, const char* what) {
+  void try_edge(const Invocation& method, Datum argument, bool Pools::*flag, Gap what) {
     if (!(pools_.*flag)) return;
     const std::size_t place = add(method, {std::move(argument)});
     judges_.emplace_back([this, place, flag, what](const ApiCall* calls) {
@@ -323,11 +324,11 @@ class Survey : TrialScript {
       if (row_of(method.verb).group != ApiGroup::kBulk) continue;
       const ApiArgument kind = row_of(method.verb).argument();
       if (kind == ApiArgument::kSteps && !contract_.has_step("put")) continue;
-      try_edge(method, list_for(kind, {}), &Pools::has_empty_lists, "empty lists");
+      try_edge(method, list_for(kind, {}), &Pools::has_empty_lists, Gap::kEmptyLists);
       try_edge(method, list_for(kind, {plain_key(0), plain_key(0)}), &Pools::has_repeats,
-               "a key twice in one call");
+               Gap::kRepeatedKeys);
       if (!variety_.keys) continue;
-      try_edge(method, list_for(kind, many), &Pools::has_long_lists, "long lists");
+      try_edge(method, list_for(kind, many), &Pools::has_long_lists, Gap::kLongLists);
     }
   }
 
@@ -340,7 +341,7 @@ class Survey : TrialScript {
       const ApiVerbRow& row = row_of(method.verb);
       if (!is_range(row.argument()) || row.opens_handle()) continue;
       try_edge(method, Datum::of_object({{low, plain_key(2)}, {high, plain_key(1)}}),
-               &Pools::has_inverted_ranges, "ranges that end before they begin");
+               &Pools::has_inverted_ranges, Gap::kInvertedRanges);
     }
   }
 
@@ -356,7 +357,7 @@ class Survey : TrialScript {
       if (is_defect(sum.reply)) return;
       if (!is_refused(sum) && !(is_text && sum.reply.status == ApiReply::Status::kThrew)) return;
       pools_.puts_counters = false;
-      leave_out("increments of a value that was put", sum);
+      leave_out(Gap::kPutCounters, sum);
     });
   }
 
@@ -370,11 +371,11 @@ class Survey : TrialScript {
       const ApiCall& put = calls[place - 2];
       if (is_untried(calls[place])) {
         pools_.has_long_ttls = false;
-        return leave_out(kLongTtls, calls[place]);
+        return leave_out(Gap::kLongTtls, calls[place]);
       }
       if (!is_refused(put) && !(put.reply.is_ok() && finds_nothing(calls[place]))) return;
       pools_.has_long_ttls = false;
-      pools_.left_out[kLongTtls] = "such a value was refused, or expired at once";
+      note_gap(pools_.left_out, Gap::kLongTtls, {}, "such a value was refused, or expired at once");
     });
   }
 
@@ -394,13 +395,12 @@ class Survey : TrialScript {
     constexpr double kMinute = 60'000;
     const double ttl_ms = menu_.contract.ttl_ms;
     if (ttl_ms > 0 && ttl_ms <= model::kExpirySlackMs) {
-      pools_.left_out["lost values"] =
-          "expiry may be a second early, which is all of ttl_ms; use a longer time to live";
+      note_gap(pools_.left_out, Gap::kLostValues);
     }
     if (!can_choose_ttl() && ttl_ms == 0) return;
     if (!pools_.moves_clock) {
-      pools_.left_out.try_emplace(
-          kMomentOfExpiry, "if the store reads the time in this process, set the option clock");
+      note_gap(pools_.left_out, Gap::kMomentOfExpiry, {},
+               "if the store reads the time in this process, set the option clock");
       return;
     }
     add_expiring_put(kMinute);
@@ -411,11 +411,12 @@ class Survey : TrialScript {
     judges_.emplace_back([this, place](const ApiCall* calls) {
       if (is_untried(calls[place])) {
         pools_.moves_clock = false;
-        return leave_out(kMomentOfExpiry, calls[place]);
+        return leave_out(Gap::kMomentOfExpiry, calls[place]);
       }
       if (calls[place - 1].reply.status == ApiReply::Status::kSkipped) {
         pools_.moves_clock = false;
-        pools_.left_out[kMomentOfExpiry] = "the store does not read the clock of its environment";
+        note_gap(pools_.left_out, Gap::kMomentOfExpiry, {},
+                 "the store does not read the clock of its environment");
         return;
       }
       const bool was_made = calls[place - 2].reply.is_ok() && calls[place].reply.is_ok();
@@ -428,7 +429,7 @@ class Survey : TrialScript {
     const std::string advice =
         "a value did not expire when the clock was moved; load the store inside the function "
         "that makes it, or give it the clock `now`";
-    const std::string gap = gap_name(kMomentOfExpiry);
+    const std::string gap = gap_name(gap_text(Gap::kMomentOfExpiry));
     if (!contract_.untested.lists(gap)) {
       if (!can_choose_ttl() && menu_.contract.ttl_ms > model::kExpirySlackMs) {
         trials_.findings.push_back({fmt::format(
@@ -439,7 +440,7 @@ class Survey : TrialScript {
       }
     }
     pools_.moves_clock = false;
-    pools_.left_out[kMomentOfExpiry] = advice;
+    note_gap(pools_.left_out, Gap::kMomentOfExpiry, {}, advice);
   }
 
   bool expires_in_real_time() {

@@ -27,6 +27,13 @@ std::size_t TrialScript::add(const Invocation& method, std::vector<Datum> argume
 
 const History* TrialScript::run(Length length) {
   if (plan_.script.empty()) return nullptr;
+  if (menu_.offer.network) {
+    plan_.script.front().timing.after_ms = 2 * menu_.network.start_ms;
+    for (ScriptEntry& entry : plan_.script) {
+      if (entry.is_call() && !entry.timing.wait_ms)
+        entry.timing.wait_ms = menu_.network.patience_ms();
+    }
+  }
   // Only a plan without choices counts as drawn, and may end early on a slow store.
   plan_.choices.emplace();
   if (length == Length::kShort) plan_.choices.reset();

@@ -7,6 +7,7 @@
 #include "harness/workload/table/argument_draws.h"
 #include "harness/workload/table/burst_draws.h"
 #include "harness/workload/table/call_draws.h"
+#include "harness/workload/table/gap_table.h"
 #include "harness/workload/table/network/network_offer.h"
 #include "harness/workload/table/offer.h"
 #include "harness/workload/table/store_access.h"
@@ -24,24 +25,22 @@ void add_gaps_of_replicas(ApiMenu& menu) {
     const bool updates = row_of(verb).group == ApiGroup::kUpdate;
     const bool has_condition = row_of(verb).group == ApiGroup::kConditional;
     if (contract.reads_own_writes && (updates || verb == ApiVerb::kDequeue)) {
-      menu.pools.left_out["causal order of " + name] =
-          "a result does not show which writes it reflects";
+      note_gap(menu.pools.left_out, Gap::kCausalOrder, name);
     }
     if (verb == ApiVerb::kOperation && contract.has_weak_operations()) {
-      menu.pools.left_out["convergence of operations"] =
-          "a result may reflect only some of the earlier calls";
+      note_gap(menu.pools.left_out, Gap::kConvergenceOfOperations);
     }
     if (!contract.reads_own_writes && verb == ApiVerb::kExpire) {
-      menu.pools.left_out["effect of expire"] =
-          "without read-your-writes, a read may show the value from before it";
+      note_gap(menu.pools.left_out, Gap::kEffectOfExpire);
     }
     if (!contract.is_atomic(verb) || !(updates || has_condition)) continue;
     if (contract.may_lose_updates) {
-      menu.pools.left_out["atomicity of " + name] =
-          "the declared consistency allows lost updates; --claim no-lost-updates checks for them";
+      note_gap(
+          menu.pools.left_out, Gap::kAtomicity, name,
+          "the declared consistency allows lost updates; --claim no-lost-updates checks for them");
     } else if (has_condition && !contract.is_atomic_across_replicas(verb)) {
-      menu.pools.left_out["atomicity of " + name] =
-          "with connect, list it in the contract's atomic";
+      note_gap(menu.pools.left_out, Gap::kAtomicity, name,
+               "with connect, list it in the contract's atomic");
     }
   }
 }
@@ -51,12 +50,10 @@ void add_unreachable_promises(ApiMenu& menu) {
   const model::Contract& contract = menu.contract;
   const bool dequeues = menu_has(menu, ApiVerb::kDequeue);
   if (dequeues && contract.redelivery_ms > 0 && !menu.offer.moves_clock && !menu.offer.network) {
-    menu.pools.left_out["redelivery_ms"] =
-        "if the queue reads the time in this process, set the option clock";
+    note_gap(menu.pools.left_out, Gap::kRedelivery);
   }
   if (contract.follows_eviction() && *contract.capacity >= static_cast<double>(kManyKeysMax)) {
-    menu.pools.left_out["a full cache"] = "no run has more than " + std::to_string(kManyKeysMax) +
-                                          " keys; test the eviction with a smaller capacity";
+    note_gap(menu.pools.left_out, Gap::kFullCache, {}, std::to_string(kManyKeysMax));
   }
 }
 
@@ -76,32 +73,33 @@ ApiMenu menu_of(TableOffer offer, const Declaration& declared, Pools pools) {
   }
   for (Invocation& method : methods_in(menu.offer)) {
     if (const char* const obstacle = access.obstacle_to(method)) {
-      menu.pools.left_out[method.method()] = obstacle + ("; " + access.remedy());
+      const bool is_hint = access.veto.empty() && !row_of(method.verb).writes;
+      note_gap(menu.pools.left_out, is_hint ? Gap::kSharedRead : Gap::kMethod, method.method(),
+               obstacle + ("; " + access.remedy()));
     } else if (menu.offer.network && !is_called_on_network(method.verb)) {
-      menu.pools.left_out[method.method()] =
-          "nodes on a simulated network do not get this call; test it on one node, as a table";
+      note_gap(
+          menu.pools.left_out, Gap::kMethod, method.method(),
+          "nodes on a simulated network do not get this call; test it on one node, as a table");
     } else {
       menu.methods.push_back(std::move(method));
     }
   }
   if (WatchDraws::is_offered(menu) && menu.contract.watch.is_null()) {
-    menu.pools.left_out["order, gaps and duplicates of notifications"] =
-        "list what the store promises in the contract's watch (docs/reference/tables.md#watches)";
+    note_gap(menu.pools.left_out, Gap::kOrderOfNotifications);
   }
   const bool has_policy = menu.contract.eviction != ContractTerms::Eviction::kUndeclared;
   if ((has_policy || menu.contract.capacity) && !menu.contract.follows_eviction()) {
-    menu.pools.left_out["which keys are evicted"] =
-        has_policy ? "that needs a capacity and a new store for each run, without evicts, ttl_ms "
-                     "or connect"
-                   : R"(declare eviction: "lru" or "fifo", if the cache promises either)";
+    note_gap(menu.pools.left_out, Gap::kEvictedKeys, {},
+             has_policy
+                 ? "that needs a capacity and a new store for each run, without evicts, ttl_ms "
+                   "or connect"
+                 : R"(declare eviction: "lru" or "fifo", if the cache promises either)");
   }
   add_unreachable_promises(menu);
   if (!menu.contract.sees_latest()) add_gaps_of_replicas(menu);
   if (menu.offer.network) return menu;
   if (menu.contract.has_concurrent_close && !has_closing_bursts(menu)) {
-    menu.pools.left_out["concurrent_close"] =
-        "that needs a disposable map whose calls overlap on real threads, without connect or "
-        "ttl_ms";
+    note_gap(menu.pools.left_out, Gap::kConcurrentClose);
   }
   menu.methods.push_back({ApiVerb::kWait});
   if (menu.contract.is_persistent || menu.contract.is_in_folder) {

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <map>
+#include <string>
 #include <vector>
 
 #include "checker/model/contract.h"
@@ -14,6 +16,10 @@ struct NetworkPace {
   std::uint32_t failover_ms = 0;  // until a node that is cut off is replaced, or a write has spread
   std::uint32_t shortest_timer_ms = 0;
   std::uint32_t longest_timer_ms = 0;
+  bool reads_everywhere = false;  // no node rejects reads for good
+
+  /// How long to wait for a call that no fault meets.
+  [[nodiscard]] std::uint32_t patience_ms() const { return 1000 + 2 * (call_ms + failover_ms); }
 };
 
 /// What runs of a store with one choice of options can draw.
@@ -23,6 +29,7 @@ struct ApiMenu {
   std::vector<Invocation> methods{};  // that may be called
   Pools pools{};
   NetworkPace network{};
+  std::map<std::string, std::vector<ApiVerb>> verbs_of_handles{};  // by the method that opens one
 };
 
 /// The menu of a valid `offer`, for a store that is checked against `declared`.

@@ -19,7 +19,7 @@
 #include "harness/workload/table/fault_draws.h"
 #include "harness/workload/table/life_draws.h"
 #include "harness/workload/table/method_draws.h"
-#include "harness/workload/table/network/network_script.h"
+#include "harness/workload/table/network/network_draws.h"
 #include "harness/workload/table/tour_draws.h"
 #include "harness/workload/table/watch_draws.h"
 
@@ -32,6 +32,7 @@ constexpr std::size_t kSearchedCallsMax = 14;
 constexpr std::size_t kCallsOfALongFault = 60;
 // Under faults each call is a request of its own, and may wait for a disk.
 constexpr std::size_t kKeysUnderFaultsMax = 600;
+constexpr std::size_t kQueueCallsMax = 1000;
 constexpr std::size_t kAimedCalls = 40;
 constexpr std::uint32_t kAimedKeys = 8;
 constexpr std::size_t kWatchedCallsMin = 12;
@@ -40,18 +41,31 @@ constexpr std::size_t kWatchedCallsMax = 60;
 /// Writes the script of one run.
 class ApiScriptMaker {
  public:
-  ApiScriptMaker(const PlanOptions& options, const ApiMenu& menu, Plan& plan)
+  /// A network adds its faults to the finished script, so `plan` then has none.
+  ApiScriptMaker(const PlanOptions& options, const ApiMenu& menu, Plan& plan, FaultSet of_network)
       : options_(options),
         variety_(options.variety.value_or(Variety{})),
         menu_(menu),
         plan_(plan),
         draws_(split_mix(plan.seed) + 11),
         arguments_(draws_, menu.offer, menu.pools),
-        faults_(draws_, menu, plan) {}
+        faults_(draws_, menu, plan),
+        network_faults_(of_network) {}
 
   [[nodiscard]] std::size_t key_count() const { return arguments_.keys().size(); }
 
   void make(KindOfRun wanted) {
+    choose_layout(wanted);
+    if (aim_ && !can(KindOfRun::kSet)) make_aimed_run(*aim_);
+    if (plan_.script.empty()) make_run(wanted);
+    faults_.finish();
+    if (!has_nodes()) return;
+    if (settle_in(plan_.script) == plan_.script.size()) calls_.add_call({ApiVerb::kSettle}, "A");
+    draw_network(draws_, menu_, network_faults_, is_sequential_, plan_);
+  }
+
+ private:
+  void choose_layout(KindOfRun wanted) {
     if (wanted == KindOfRun::kIoErrors) faults_.inject_io_errors_often();
     layout_.length = std::clamp<std::size_t>(options_.events * draws_.one_of<4>({1, 2, 4, 12}) / 4,
                                              4, kScriptEntriesMax / 16);
@@ -60,50 +74,54 @@ class ApiScriptMaker {
       layout_.length = kCallsOfALongFault * (1 + plan_.later_faults.size());
     layout_.overlaps = can_overlap() && draws_.one_in(is_synchronous(menu_.offer) ? 10 : 3);
     layout_.has_several_clients = !menu_.contract.is_one_session && draws_.one_in(2);
-    const bool is_map = menu_has(menu_, ApiVerb::kPut) && menu_has(menu_, ApiVerb::kGet);
-    const bool transacts = menu_has(menu_, ApiVerb::kTransact) &&
-                           (menu_.contract.is_serializable || has_plain_steps());
-    // Without a claim of isolation they check only that transactions are atomic.
-    const std::uint32_t transaction_weight = !menu_.contract.claims_isolation ? 1
-                                             : faults_.is_calm()              ? 45
-                                                                              : 3;
-    const std::array<RunKind, 7> kinds{{
-        {&ApiScriptMaker::make_map_run, is_map, 3},
-        {&ApiScriptMaker::make_queue_run, menu_has(menu_, ApiVerb::kEnqueue), 2},
-        {&ApiScriptMaker::make_own_run, menu_has(menu_, ApiVerb::kOperation), 2},
-        {&ApiScriptMaker::make_transaction_run,
-         transacts && can_overlap() && !faults_.has_long_faults(), transaction_weight},
-        {&ApiScriptMaker::make_watch_run, is_map && WatchDraws::is_offered(menu_), 3},
-        {&ApiScriptMaker::make_chain_run, is_map && has_replicas(),
-         menu_.contract.sees_latest() ? 1U : 6U},
-        {&ApiScriptMaker::make_effect_run,
-         is_map && !menu_.contract.sees_latest() && menu_.offer.settles &&
-             !faults_.has_long_faults(),
-         menu_.contract.reads_own_writes || !faults_.is_calm() ? 1U : 3U},
-    }};
-    std::vector<const RunKind*> lots;
-    for (const RunKind& kind : kinds)
-      lots.insert(lots.end(), kind.applies ? kind.weight : 0, &kind);
-    if (aim_) make_aimed_run(*aim_, is_map, transacts);
-    if (!plan_.script.empty()) return faults_.finish();
-    if (wanted == KindOfRun::kLife && is_map) {
-      add_life(parts(), variety_);
-      add_final_reads();
-    } else if (wanted == KindOfRun::kBurst && has_bursts(menu_) && can_overlap()) {
-      add_bursts(parts());
-    } else if (!lots.empty()) {
-      (this->*draws_.pick(lots)->make)();
-    }
-    faults_.finish();
+    if (!has_nodes()) return;
+    // Each call makes many messages, and a long life of a queue is only a longer script.
+    layout_.length = wanted == KindOfRun::kLife
+                         ? kQueueCallsMax / 2
+                         : std::max<std::size_t>(4, std::min<std::size_t>(layout_.length / 2,
+                                                                          options_.events * 3 / 4));
+    layout_.has_several_clients = true;
+    // A client whose call hangs at a node that is cut off has to give it up before its next one.
+    const bool has_spare_clients = menu_.contract.sees_latest() || draws_.one_in(4);
+    plan_.clients =
+        std::max(options_.clients, menu_.offer.network->nodes * (has_spare_clients ? 2 : 1));
   }
 
- private:
-  struct RunKind {
-    void (ApiScriptMaker::*make)() = nullptr;
-    bool applies = false;
-    std::uint32_t weight = 0;
-  };
+  void make_run(KindOfRun wanted) {
+    using enum KindOfRun;
+    if (wanted == kLife && can(kMap)) {
+      add_life(parts(), variety_);
+      return add_final_reads();
+    }
+    if (wanted == kBurst && has_bursts(menu_) && can_overlap()) return add_bursts(parts());
+    switch (kind_of_script(menu_, plan_, faults_.is_calm() && network_faults_.empty(), draws_)) {
+      case kMap:
+        return make_map_run();
+      case kQueue:
+        return make_queue_run();
+      case kOperations:
+        return make_own_run();
+      case kTransactions:
+        return make_transaction_run();
+      case kWatches:
+        return make_watch_run();
+      case kChains:
+        return make_chain_run();
+      case kEffects:
+        return make_effect_run();
+      case kSet:
+        return make_set_run();
+      default:
+        return;
+    }
+  }
 
+  [[nodiscard]] bool can(KindOfRun kind) const { return can_run(kind, menu_, plan_); }
+  [[nodiscard]] bool has_nodes() const { return menu_.offer.network.has_value(); }
+  /// The clients that make the final reads.
+  [[nodiscard]] std::uint32_t readers() const {
+    return has_nodes() ? menu_.offer.network->nodes : plan_.clients;
+  }
   [[nodiscard]] bool can_overlap() const { return menu_.offer.overlaps && plan_.clients > 1; }
   [[nodiscard]] bool has_replicas() const {
     return !menu_.contract.is_one_session || !menu_.contract.sees_latest();
@@ -135,13 +153,14 @@ class ApiScriptMaker {
   void choose_keys(bool are_few) {
     const std::vector<KeyFamily>& families = menu_.pools.families;
     if (!variety_.keys) return arguments_.choose_keys(families.front(), options_.topics);
-    if (!are_few && !aim_ && !faults_.has_long_faults() && draws_.one_in(40)) {
+    if (!are_few && !aim_ && !has_nodes() && !faults_.has_long_faults() && draws_.one_in(40)) {
       const std::size_t count = draws_.one_of<8>({40, 40, 40, 150, 150, 150, 600, kManyKeysMax});
       return choose_many_keys(faults_.is_calm() ? count : std::min(count, kKeysUnderFaultsMax));
     }
     const KeyFamily& family = draws_.one_in(3) ? families.front() : draws_.pick(families);
-    arguments_.choose_keys(family,
-                           are_few ? draws_.between(1, 3) : draws_.one_of<6>({1, 2, 3, 5, 8, 16}));
+    arguments_.choose_keys(family, are_few
+                                       ? draws_.between(1, 3)
+                                       : draws_.one_of<6>({1, 2, 3, 5, 8, has_nodes() ? 1U : 16U}));
   }
 
   void choose_many_keys(std::size_t count) {
@@ -159,17 +178,19 @@ class ApiScriptMaker {
   }
 
   /// Leaves the script empty where a short run of any kind serves the aim.
-  void make_aimed_run(const Aim& aim, bool is_map, bool transacts) {
+  void make_aimed_run(const Aim& aim) {
     using enum Aim::Goal;
+    if (aim.is_at_faults() && has_nodes()) return;
+    const bool is_map = can(KindOfRun::kMap);
     layout_.overlaps = can_overlap() && aim.goal == kRaces;
     layout_.length =
         aim.is_at_faults() ? 4 + 2 * faults_.inject_each_kind(is_map ? 2 : 1) : kAimedCalls;
     if (aim.goal == kChains) {
-      if (is_map && has_replicas()) make_chain_run();
+      if (can(KindOfRun::kChains)) make_chain_run();
       return;
     }
     if (aim.goal == kTransactions) {
-      if (transacts && can_overlap()) make_transaction_run();
+      if (can(KindOfRun::kTransactions)) make_transaction_run();
       return;
     }
     if (aim.goal == kRaces) {
@@ -193,6 +214,7 @@ class ApiScriptMaker {
 
   void make_tour(const Aim& aim, bool is_map) {
     using enum Aim::Goal;
+    is_sequential_ = true;
     TourDraws tour(draws_, arguments_, menu_, plan_.script);
     if (is_map && aim.goal != kQueue && aim.goal != kOperations) {
       if (aim.goal == kWatches) return tour.add_watches();
@@ -208,7 +230,7 @@ class ApiScriptMaker {
       }
       const bool compares_nodes =
           aim.goal == kMap && menu_.offer.settles && reads_nodes(menu_, plan_);
-      if (waits || compares_nodes) chains().add_final_reads(plan_.clients);
+      if (waits || compares_nodes || has_nodes()) chains().add_final_reads(readers());
     } else if (menu_has(menu_, ApiVerb::kEnqueue) && aim.goal != kOperations) {
       tour.add_queue();
       add_drain();
@@ -228,7 +250,10 @@ class ApiScriptMaker {
     arguments_.choose_keys(family,
                            variety_.keys ? draws_.one_of<6>({1, 2, 2, 3, 4, 8}) : options_.topics);
     if (variety_.values && draws_.one_in(6)) arguments_.vary_values();
-    if (!menu_.contract.sees_latest() && !faults_.has_long_faults() && (aim_ || draws_.one_in(3))) {
+    if (has_nodes()) {
+      chains().add_chains(layout_.length);  // the network decides when a link arrives
+    } else if (!menu_.contract.sees_latest() && !faults_.has_long_faults() &&
+               (aim_ || draws_.one_in(3))) {
       chains().add_awaited_chains();
     } else {
       chains().add_chains(faults_.is_calm() && draws_.one_in(3) ? 1 + layout_.length / 8
@@ -239,19 +264,20 @@ class ApiScriptMaker {
   }
 
   void make_effect_run() {
+    is_sequential_ = true;
     arguments_.choose_keys(menu_.pools.families.front(), variety_.keys ? 6 : options_.topics);
     add_effect_probes(menu_, draws_, arguments_, plan_.script);
-    chains().add_final_reads(plan_.clients);
+    chains().add_final_reads(readers());
   }
 
-  // Each wait for replicas takes as long as many runs.
+  // In real time, each wait for replicas takes as long as many runs.
   void add_final_reads() {
     if (!menu_.offer.settles) return;
     const bool may_differ = !menu_.contract.sees_latest() || reads_nodes(menu_, plan_);
-    const bool compares = may_differ && draws_.one_in(4);
+    const bool compares = has_nodes() || (may_differ && draws_.one_in(4));
     const bool is_damaged = faults_.add_corruption();
     if (is_damaged || faults_.has_long_faults() || compares) {
-      chains().add_final_reads(has_replicas() ? plan_.clients : 1);
+      chains().add_final_reads(has_replicas() ? readers() : 1);
     }
     if (is_damaged) add_writes_after_damage(parts());
   }
@@ -271,7 +297,8 @@ class ApiScriptMaker {
     const std::uint32_t rarity = may_lose_writes ? 3 : layout_.overlaps ? 12 : is_tree ? 3 : 6;
     if (faults_.has_frequent_io_errors()) {
       arguments_.choose_keys(menu_.pools.families.front(), draws_.one_of<4>({1, 2, 4, 8}));
-    } else if (variety_.keys && !aim_ && layout_.spaces.size() == 1 && draws_.one_in(rarity)) {
+    } else if (variety_.keys && !aim_ && !has_nodes() && layout_.spaces.size() == 1 &&
+               draws_.one_in(rarity)) {
       choose_many_keys(draws_.one_of<6>({20, 20, 40, 40, 80, 160}));
     } else {
       choose_keys(layout_.overlaps);
@@ -285,14 +312,9 @@ class ApiScriptMaker {
     if (appends) arguments_.use_texts();
     choose_methods([&](ApiVerb verb) {
       if (verb == ApiVerb::kIncrement || verb == ApiVerb::kOperation) return false;
-      if (verb == ApiVerb::kBegin && (counts || layout_.spaces.size() > 1)) return false;
-      if (counts && puts_values(verb) && !menu_.pools.puts_counters) return false;
-      // A store may keep a counter as a number or as its digits.
-      if (counts && (verb == ApiVerb::kPutIf || verb == ApiVerb::kKeysWith)) return false;
-      if (verb == ApiVerb::kPutIf && menu_.contract.stores_null) return false;
-      if (row_of(verb).takes(ApiArgument::kPrefix) && !has_text_keys()) return false;
-      return row_of(verb).reach != ApiReach::kQueue && (expires || !needs_clock(verb)) &&
-             (appends || verb != ApiVerb::kAppend);
+      if (verb == ApiVerb::kBegin && layout_.spaces.size() > 1) return false;
+      return arguments_.suit(verb) && row_of(verb).reach != ApiReach::kQueue &&
+             (expires || !needs_clock(verb));
     });
     for (const Invocation& method : menu_.methods) {
       if (counts && method.verb == ApiVerb::kIncrement) methods_.use(method);
@@ -305,6 +327,7 @@ class ApiScriptMaker {
       fill_and_thin_out();
     }
     calls_.add_calls();
+    if (has_nodes()) return add_final_reads();
     if (!expires) add_rare_events();
     read_all_keys();
     read_whole_store();
@@ -332,6 +355,7 @@ class ApiScriptMaker {
       calls_.add_call(first_way_of(menu_, ApiVerb::kPut), "A").arguments =
           Datum::of_list({arguments_.key_at(place), arguments_.value()});
     }
+    if (faults_.restarts_process() && cut_after_range_delete()) return;
     if (!menu_has(menu_, ApiVerb::kDelete) || draws_.one_in(3)) return;
     layout_.length /= 2;
     if (draws_.one_in(2)) calls_.add_calls();
@@ -344,6 +368,35 @@ class ApiScriptMaker {
           Datum::of_list({arguments_.key_at(places[i])});
       if (draws_.one_in(deletes_per_call)) calls_.add_next_call("A");
     }
+  }
+
+  // The next write would sync what a delete of many keys has left unsynced.
+  bool cut_after_range_delete() {
+    std::vector<Invocation> deletes = menu_.methods;
+    std::erase_if(deletes, [this](const Invocation& one) {
+      return row_of(one.verb).group != ApiGroup::kRangeDelete || !arguments_.suit(one.verb);
+    });
+    if (deletes.empty() || draws_.one_in(2)) return false;
+    calls_.add_drawn_call(draws_.pick(deletes), "A");
+    faults_.add_last_cut();
+    return true;
+  }
+
+  // Each element is a key of its own, so that no later write hides its loss.
+  void make_set_run() {
+    const Invocation& read = first_way_of(menu_, ApiVerb::kKeys);
+    for (std::size_t i = 1; i <= layout_.length; ++i) {
+      const Datum element = Datum::of_number(static_cast<double>(i));
+      const bool adds = !draws_.one_in(4);
+      Invocation& call = calls_.add_call(adds ? first_way_of(menu_, ApiVerb::kPut) : read,
+                                         client_label(draws_.below(plan_.clients)));
+      if (adds) call.arguments = Datum::of_list({element, element});
+    }
+    const Invocation& get = first_way_of(menu_, ApiVerb::kGet);
+    calls_.add_call(get, "A").arguments = Datum::of_list({Datum::of_number(1)});
+    calls_.add_call({ApiVerb::kSettle}, "A");
+    for (ClientId client = 0; client < readers(); ++client)
+      calls_.add_call(read, client_label(client));
   }
 
   // Unlike a get, these also show a wrong count or a key that is listed twice.
@@ -360,8 +413,7 @@ class ApiScriptMaker {
     choose_keys(true);
     if (variety_.values && draws_.one_in(3)) arguments_.vary_values();
     choose_methods([this](ApiVerb verb) {
-      if (verb == ApiVerb::kPutIf && menu_.contract.stores_null) return false;
-      if (row_of(verb).takes(ApiArgument::kPrefix) && menu_.contract.has_number_keys) return false;
+      if (!arguments_.suit(verb)) return false;
       return row_of(verb).writes ? model::has_known_changes(verb)
                                  : verb == ApiVerb::kMaintain || verb == ApiVerb::kReopen;
     });
@@ -393,7 +445,7 @@ class ApiScriptMaker {
   void make_queue_run() {
     layout_.overlaps = can_overlap() && draws_races();
     layout_.has_several_clients = true;
-    layout_.length = std::min<std::size_t>(layout_.length, 1000);
+    layout_.length = std::min<std::size_t>(layout_.length, kQueueCallsMax);
     choose_methods([&](ApiVerb verb) {
       return verb == ApiVerb::kWait ? awaits_redelivery()
                                     : row_of(verb).reach == ApiReach::kQueue ||
@@ -419,10 +471,16 @@ class ApiScriptMaker {
         can_overlap() && !is_weak && !menu_.contract.atomic.is_false() && draws_races();
     layout_.has_several_clients = !is_weak || !menu_.contract.reads_own_writes || !draws_.one_in(4);
     const bool has_views = is_weak && layout_.has_several_clients;
-    const bool is_searched = layout_.overlaps || !faults_.is_calm() || has_views;
+    const bool is_searched = layout_.overlaps || !faults_.is_calm() || has_views || has_nodes();
     layout_.length = std::min<std::size_t>(layout_.length, is_searched ? 40 : 200);
     if (is_searched && menu_.offer.has_reference) {
       layout_.length = std::min(layout_.length, kSearchedCallsMax);
+    }
+    // Each call that never finishes doubles the orders that the checker has to try.
+    if (has_nodes() && !is_sequential_) {
+      layout_.length =
+          std::min(layout_.length, kSearchedCallsMax - (menu_.offer.has_reference ? 6 : 2));
+      layout_.overlaps = false;
     }
     // Equal states of a reference cannot be recognised, so each order of the calls is a new one.
     if (has_views) layout_.length = model::kWeakOwnCallsMax - (menu_.offer.has_reference ? 3 : 1);
@@ -452,7 +510,7 @@ class ApiScriptMaker {
       if (method.verb == ApiVerb::kTransact) methods_.use(method);
     }
     weigh_methods();
-    plan_.clients = std::min(2 * plan_.clients, kPlanClientsMax);
+    plan_.clients = std::min(2 * readers(), kPlanClientsMax);
     calls_.add_busy_clients(kSearchedCallsMax);
     std::vector<Datum> steps;
     for (const Datum& key : arguments_.keys()) {
@@ -470,8 +528,10 @@ class ApiScriptMaker {
   ShapeDraws draws_;
   ArgumentDraws arguments_;
   FaultDraws faults_;
+  FaultSet network_faults_;
   MethodDraws methods_{draws_, menu_};
   RunLayout layout_{};
+  bool is_sequential_ = false;  // each call needs the result of the one before
   CallDraws calls_{draws_, arguments_, faults_, methods_, menu_, layout_, plan_};
 };
 
@@ -508,20 +568,16 @@ std::size_t draw_api_script(const PlanOptions& options, const ApiMenu& menu, Pla
   plan.strategy = {};
   plan.clock_offsets_ms.clear();
   plan.topics = plan.pipeline = 1;
-  std::size_t keys = 0;
-  if (menu.offer.network) {
-    draw_network_script(options, menu, plan);
-  } else {
-    ApiScriptMaker maker(options, menu, plan);
-    maker.make(kind);
-    keys = maker.key_count();
-  }
+  const FaultSet of_network =
+      menu.offer.network ? take_network_faults(options, menu, plan) : FaultSet();
+  ApiScriptMaker maker(options, menu, plan, of_network);
+  maker.make(kind);
   if (plan.script.empty()) {
     plan.script.push_back({.verb = Verb::kInvoke, .invocation = {ApiVerb::kClose}});
   }
   plan.events = static_cast<std::uint32_t>(plan.script.size());
   plan.store = menu.contract.is_owned ? StoreNeed::kDisposable : StoreNeed::kAny;
-  return keys;
+  return maker.key_count();
 }
 
 }  // namespace causalcheck

@@ -8,6 +8,7 @@
 
 #include "checker/model/call_errors.h"
 #include "checker/visible.h"
+#include "harness/workload/table/arguments.h"
 
 namespace causalcheck {
 namespace {
@@ -135,6 +136,16 @@ Datum ArgumentDraws::large_value() {
     text[i] = static_cast<char>('a' + sizes_.below(plain.is_text() ? 26 : 6));
   }
   return plain.is_text() ? Datum(std::move(text)) : plain.with("$bytes", std::move(text));
+}
+
+bool ArgumentDraws::suit(ApiVerb verb) const {
+  using enum ApiVerb;
+  if (row_of(verb).group == ApiGroup::kUpdate) return verb == kIncrement ? counts_ : appends_;
+  if (row_of(verb).takes(ApiArgument::kPrefix)) return !contract_.has_number_keys;
+  if (!counts_) return verb != kPutIf || !contract_.stores_null;
+  // A store may keep a counter as a number or as its digits.
+  if (verb == kPutIf || verb == kKeysWith) return false;
+  return pools_.puts_counters || !(puts_values(verb) || verb == kBegin);
 }
 
 const Datum& ArgumentDraws::key() {

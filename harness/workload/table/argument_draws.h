@@ -49,6 +49,8 @@ class ArgumentDraws {
   void look_at(KeyWindow window) { window_ = window; }
 
   [[nodiscard]] const std::vector<Datum>& keys() const { return keys_; }
+  /// Whether the keys and values of this run can be arguments of `verb`.
+  [[nodiscard]] bool suit(ApiVerb verb) const;
   /// Often one of the last few.
   [[nodiscard]] const Datum& key();
   /// The one at this place of `keys`. It then counts among the last few.

@@ -7,7 +7,7 @@
 
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/arguments.h"
-#include "harness/workload/table/transaction_draws.h"
+#include "harness/workload/table/handle_draws.h"
 
 namespace causalcheck {
 namespace {
@@ -82,7 +82,8 @@ void CallDraws::add_next_call(const std::string& client) {
     if (!faults_.allows_transaction()) return;
     const std::size_t first = plan_.script.size();
     add_call(method, client).handle = ++handles_made_;
-    add_transaction_steps(menu_, draws_, arguments_, plan_.script);
+    HandleDraws(plan_.script.back(), menu_, draws_, arguments_, plan_.script, handles_made_)
+        .add_transaction();
     faults_.after_transaction(first);
   } else if (!row_of(method.verb).opens_handle() || handles_.size() < kOpenHandlesMax) {
     add_drawn_call(method, client);
@@ -112,7 +113,7 @@ void CallDraws::add_drawn_call(const Invocation& method, const std::string& clie
   if (method.verb == ApiVerb::kReopen) handles_.clear();
   if (row.opens_handle() || (method.verb == ApiVerb::kDequeue && menu_.offer.has_acks)) {
     call.handle = ++handles_made_;
-    handles_.push_back({call.handle, method.verb, client});
+    handles_.push_back({call.handle, method.verb, client, plan_.script.size() - 1});
   }
 }
 
@@ -147,17 +148,8 @@ void CallDraws::use_handle() {
   const std::size_t place = draws_.below(handles_.size());
   const Handle handle = handles_[place];
   if (draws_.one_in(14)) return end_handle(place, {ApiVerb::kClose});
-  static const std::vector kOfCursor{ApiVerb::kSeek, ApiVerb::kNext, ApiVerb::kNext, ApiVerb::kPrev,
-                                     ApiVerb::kPrev};
-  static const std::vector kOfSnapshot{ApiVerb::kGet,  ApiVerb::kGet,     ApiVerb::kGet,
-                                       ApiVerb::kHas,  ApiVerb::kGetMany, ApiVerb::kScan,
-                                       ApiVerb::kSize, ApiVerb::kEntries};
-  const ApiVerb verb = handle.verb == ApiVerb::kIterate
-                           ? ApiVerb::kNext
-                           : draws_.pick(handle.verb == ApiVerb::kCursor ? kOfCursor : kOfSnapshot);
-  Invocation& call = add_call({verb}, handle.client);
-  call.arguments = arguments_.arguments_of(verb);
-  call.on = Datum::of_number(handle.number);
+  HandleDraws(plan_.script[handle.entry], menu_, draws_, arguments_, plan_.script, handles_made_)
+      .add_calls(1);
 }
 
 // Calls of several clients that overlap. A client whose call returns early may make another.

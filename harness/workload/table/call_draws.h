@@ -64,6 +64,7 @@ class CallDraws {
     std::uint32_t number = 0;
     ApiVerb verb = ApiVerb::kSnapshot;
     std::string client{};
+    std::size_t entry = 0;  // that opens it
   };
 
   void put_into_namespace(Invocation& call);

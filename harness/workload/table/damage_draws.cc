@@ -32,16 +32,20 @@ std::vector<std::pair<Datum, Datum>> places_written_in(const CallScript& script)
   return some;
 }
 
-/// The methods that write what they have read of their key, or leave it as it is.
+/// The methods that read their key in order to write it.
 std::vector<Invocation> carrying_methods(const ScriptDraws& with) {
-  const bool counts = with.methods.uses(ApiVerb::kIncrement);
-  const bool appends = with.menu.contract.takes_texts() && !counts;
+  // Chains and watches have texts too, but do not say so.
+  if (with.menu.contract.takes_texts() && !with.arguments.suit(ApiVerb::kIncrement))
+    with.arguments.use_texts();
   std::vector<Invocation> lots;
   for (const Invocation& method : with.menu.methods) {
-    const ApiVerb verb = method.verb;
-    if (verb == ApiVerb::kAppend && appends) lots.insert(lots.end(), 4, method);
-    if (verb == ApiVerb::kIncrement && counts) lots.push_back(method);
-    if (verb == ApiVerb::kGetOrPut || verb == ApiVerb::kPutIfAbsent) lots.push_back(method);
+    const ApiGroup group = row_of(method.verb).group;
+    if (!with.arguments.suit(method.verb)) continue;
+    lots.insert(lots.end(),
+                group == ApiGroup::kUpdate        ? 4
+                : group == ApiGroup::kConditional ? 1
+                                                  : 0,
+                method);
   }
   return lots;
 }

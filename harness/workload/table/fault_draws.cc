@@ -172,6 +172,7 @@ void FaultDraws::read_back() {
   std::set<std::pair<Datum, Datum>> keys;
   for (std::size_t i = plan_.script.size(); i-- > read_back_ && keys.size() < kKeysReadBackMax;) {
     const Invocation& call = plan_.script[i].invocation;
+    if (row_of(call.verb).group == ApiGroup::kRangeDelete) read_back_ = 0;  // it may meet any key
     if (!row_of(call.verb).writes || !row_of(call.verb).names_keys()) continue;
     if (std::ranges::count(menu_.pools.rejected_puts, call.arguments) > 0) continue;
     const Datum space = call.on.is_text() ? call.on : Datum();

@@ -7,6 +7,7 @@
 
 #include "checker/model/call_errors.h"
 #include "harness/workload/table/arguments.h"
+#include "harness/workload/table/handle_draws.h"
 #include "harness/workload/table/run_kinds.h"
 
 namespace causalcheck {
@@ -44,7 +45,7 @@ class Life : ScriptDraws {
  private:
   struct View {
     Datum handle{};
-    ApiVerb verb = ApiVerb::kSnapshot;
+    std::size_t entry = 0;  // that opens it
   };
 
   [[nodiscard]] std::size_t key_count() const { return arguments.keys().size(); }
@@ -78,13 +79,8 @@ class Life : ScriptDraws {
     const bool has_views = !draws.one_in(3);
     const auto fits = [&](ApiVerb verb) {
       const ApiVerbRow& row = row_of(verb);
-      if (row.group == ApiGroup::kUpdate) return verb == kIncrement ? counts : appends;
       if (row.group == ApiGroup::kView) return has_views;
-      // A store may keep a counter as a number or as its digits.
-      if (counts && (verb == kPutIf || verb == kKeysWith || verb == kBegin)) return false;
-      if (verb == kPutIf && menu.contract.stores_null) return false;
-      if (row.takes(ApiArgument::kPrefix) && menu.contract.has_number_keys) return false;
-      return !needs_clock(verb) &&
+      return arguments.suit(verb) && !needs_clock(verb) &&
              (row.is_on_map() || row.group == ApiGroup::kUpkeep || verb == kBegin);
     };
     for (const Invocation& method : menu.methods) {
@@ -104,7 +100,7 @@ class Life : ScriptDraws {
 
   void choose_sizes(const Variety& variety) {
     // Under faults, or for a plain adapter, each call is a request, and may wait for a disk.
-    are_calls_slow_ = !faults.is_calm() || menu.offer.verbs.is_null();
+    are_calls_slow_ = !faults.is_calm() || menu.offer.verbs.is_null() || menu.offer.network;
     const bool may_grow = menu.contract.is_in_folder && !menu.contract.capacity &&
                           menu.pools.keys_max == kManyKeysMax;
     const std::uint32_t scale_max =
@@ -113,16 +109,20 @@ class Life : ScriptDraws {
     const bool is_slow = are_calls_slow_ && !has_bulk_writes_;
     std::size_t count = is_slow ? draws.one_of<8>({200, 200, 200, 200, 200, 600, 600, 2500})
                                 : draws.one_of<8>({200, 200, 300, 500, 500, 1000, 1000, 2000});
+    // Nodes may send all their keys in each message. Their logs grow with the writes.
+    if (menu.offer.network) count = draws.one_of<4>({10, 20, 40, 120});
     count = scale > 0 ? kKeysOfScale.at(scale) : std::min(count, menu.pools.keys_max);
     arguments.choose_keys(menu.pools.families.front(), count);
     arguments.sort_keys();
     growth_ = kKeysOfScale.at(scale) / kKeysOfScale.front();
 
     calls_wanted_ = (are_calls_slow_ ? 400 : 4000) + 2 * count;
+    if (menu.offer.network && count <= 20 && draws.one_in(2)) calls_wanted_ = 2400;
     writes_wanted_ = std::max<std::size_t>(5000, 4 * count) * draws.between(1, 2);
     if (!has_bulk_writes_) writes_wanted_ = std::min(writes_wanted_, calls_wanted_);
     if (variety.values && draws.one_in(4)) arguments.vary_values();
     const std::size_t bytes_max = kValueBytesOfALife * (1 + 2 * scale) / writes_wanted_;
+    if (menu.offer.network) return;
     value_bytes_ = arguments.use_long_values(
         std::min<std::size_t>(draws.one_of<8>({0, 0, 100, 100, 100, 300, 1000, 5000}), bytes_max));
   }
@@ -172,9 +172,18 @@ class Life : ScriptDraws {
     call.on = std::move(on);
     return call;
   }
-  void add_drawn_call(const Invocation& method, KeyWindow window, Datum on = {}) {
+  void add_drawn_call(const Invocation& method, KeyWindow window) {
     arguments.look_at(window);
-    add_call(method, arguments.arguments_of(method.verb).items(), std::move(on));
+    add_call(method, arguments.arguments_of(method.verb).items());
+    arguments.look_at({});
+  }
+
+  /// Calls the handle that the entry `opener` has made.
+  void call_handle(std::size_t opener, KeyWindow window, std::uint32_t count) {
+    HandleDraws handle(plan.script[opener], menu, draws, arguments, plan.script, handles_made_);
+    handle.keep_to_windows();
+    arguments.look_at(window);
+    handle.add_calls(count);
     arguments.look_at({});
   }
 
@@ -219,7 +228,7 @@ class Life : ScriptDraws {
     if (method.verb != ApiVerb::kBegin) return;
     if (draws.one_in(2)) {
       const KeyWindow written = window_at(places.front(), places.size() + 2);
-      add_drawn_call({draws.one_in(2) ? ApiVerb::kScan : ApiVerb::kGet}, written, transaction);
+      call_handle(first, written, is_filled_ && !are_calls_slow_ ? draws.between(1, 24) : 1);
     }
     add_call({is_filled_ && draws.one_in(5) ? ApiVerb::kRollback : ApiVerb::kCommit}, {},
              transaction);
@@ -292,7 +301,7 @@ class Life : ScriptDraws {
     const std::size_t first = draws.below(key_count());
     add_drawn_call(method, window_at(first, key_count() / draws.between(1, 4)));
     plan.script.back().invocation.handle = ++handles_made_;
-    views_.push_back({Datum::of_number(handles_made_), method.verb});
+    views_.push_back({Datum::of_number(handles_made_), plan.script.size() - 1});
   }
 
   void close_view(std::size_t place) {
@@ -301,15 +310,9 @@ class Life : ScriptDraws {
   }
 
   void read_view(const View& view) {
-    using enum ApiVerb;
     KeyWindow window = draw_window();
     window.count = std::min(window.count, kWindowMax);
-    if (view.verb == kSnapshot && draws.one_in(2)) add_drawn_call({kScan}, window, view.handle);
-    if (view.verb == kCursor && draws.one_in(2)) add_drawn_call({kSeek}, window, view.handle);
-    const ApiVerb move = view.verb == kCursor && draws.one_in(2) ? kPrev : kNext;
-    for (std::uint32_t left = draws.between(1, 3); left > 0; --left) {
-      add_drawn_call({view.verb == kSnapshot ? kGet : move}, window, view.handle);
-    }
+    call_handle(view.entry, window, draws.between(2, 4));
   }
 
   void read_views() {

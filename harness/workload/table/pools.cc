@@ -37,6 +37,20 @@ std::vector<Datum> unusual_json() {
   return all;
 }
 
+/// Nodes copy each argument into many messages, so none is large. The families of keys in which
+/// stores differ have to be named.
+void fit_to_nodes(const ContractTerms& contract, Pools& pools) {
+  constexpr std::size_t kValueBytesMax = 2000;
+  pools.has_long_lists = pools.puts_counters = false;
+  std::erase_if(pools.unusual_values,
+                [](const Datum& one) { return one.json().size() > kValueBytesMax; });
+  std::erase_if(pools.families, [&](const KeyFamily& family) {
+    const bool is_usual =
+        family.name == "plain" || family.name == "prefixes" || family.name == "numeric";
+    return !is_usual && !contract.key_families.lists(family.name);
+  });
+}
+
 }  // namespace
 
 // Within a family, UTF-8 and UTF-16 give the same order.
@@ -84,7 +98,7 @@ Pools pools_for(const TableOffer& offer) {
     pools.families = {{"plain", numbers({1, 2, 3, 4, 5, 6, 7, 8})},
                       {"number", numbers({0, 1, -1, 2, 10, 9, 100, 0.5, -20, 4'294'967'296})}};
   }
-  if (offer.network) {  // it tests the protocol, and not how keys and values are encoded
+  if (offer.network && offer.network->is_real_time) {  // their protocol has only plain arguments
     pools.families.resize(1);
     pools.has_empty_lists = pools.has_long_lists = pools.has_repeats = pools.has_inverted_ranges =
         pools.puts_counters = false;
@@ -103,6 +117,7 @@ Pools pools_for(const TableOffer& offer) {
     for (Datum& value : unusual_json()) values.push_back(std::move(value));
   }
   if (contract.stores_null) values.insert(values.end(), 3, Datum());
+  if (offer.network) fit_to_nodes(contract, pools);
   return pools;
 }
 

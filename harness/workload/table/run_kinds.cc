@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include <array>
+#include <vector>
 
 #include "harness/workload/plan/aim.h"
 #include "harness/workload/table/burst_draws.h"
+#include "harness/workload/table/call_draws.h"
+#include "harness/workload/table/watch_draws.h"
 
 namespace causalcheck {
 namespace {
@@ -30,7 +33,58 @@ bool is_tree_in_memory(const Plan& plan, const StoreTraits& store) {
          contract.sees_latest() && !contract.is_in_folder && !contract.evicts && !contract.capacity;
 }
 
+bool has_virtual_network(const StoreTraits& store) {
+  return store.table != nullptr && store.table->offer.network &&
+         !store.table->offer.network->is_real_time;
+}
+
+struct ScriptShare {
+  KindOfRun kind{};
+  bool applies = false;
+  std::uint32_t weight = 0;
+};
+
+/// The kinds of script of every table, also of nodes.
+std::array<ScriptShare, 8> script_shares(const ApiMenu& menu, const Plan& plan, bool is_calm) {
+  using enum KindOfRun;
+  const model::Contract& contract = menu.contract;
+  const bool is_set = menu.offer.network && menu.offer.network->is_grow_only;
+  const bool is_map = !is_set && menu_has(menu, ApiVerb::kPut) && menu_has(menu, ApiVerb::kGet);
+  const bool transacts =
+      menu_has(menu, ApiVerb::kTransact) && menu.offer.overlaps && plan.clients > 1 &&
+      (contract.is_serializable || (contract.has_step("get") && contract.has_step("put")));
+  const bool may_lag = !contract.sees_latest();
+  return {{
+      {kMap, is_map, 3},
+      {kQueue, menu_has(menu, ApiVerb::kEnqueue), 2},
+      {kOperations, menu_has(menu, ApiVerb::kOperation), 2},
+      // Without a claim of isolation they check only that transactions are atomic.
+      {kTransactions, transacts && !plan.long_fault,
+       !contract.claims_isolation ? 1U
+       : is_calm                  ? 45U
+                                  : 3U},
+      {kWatches, is_map && WatchDraws::is_offered(menu), 3},
+      {kChains, is_map && (may_lag || !contract.is_one_session), may_lag ? 6U : 1U},
+      {kEffects, is_map && may_lag && menu.offer.settles && !plan.long_fault,
+       contract.reads_own_writes || !is_calm ? 1U : 3U},
+      {kSet, is_set, 1},
+  }};
+}
+
 }  // namespace
+
+KindOfRun kind_of_script(const ApiMenu& menu, const Plan& plan, bool is_calm, ShapeDraws& draws) {
+  std::vector<KindOfRun> lots;
+  for (const ScriptShare& share : script_shares(menu, plan, is_calm))
+    lots.insert(lots.end(), share.applies ? share.weight : 0, share.kind);
+  return lots.empty() ? KindOfRun::kScript : draws.pick(lots);
+}
+
+bool can_run(KindOfRun kind, const ApiMenu& menu, const Plan& plan) {
+  return std::ranges::any_of(script_shares(menu, plan, true), [kind](const ScriptShare& share) {
+    return share.kind == kind && share.applies;
+  });
+}
 
 KindOfRun kind_of_run(const PlanOptions& options, const Plan& plan, const StoreTraits& store) {
   if (const std::optional<Aim> aim = aim_of(plan.seed)) {
@@ -57,7 +111,9 @@ KindOfRun kind_of_run(const PlanOptions& options, const Plan& plan, const StoreT
       {KindOfRun::kCrashImages, 4, 4, on_disk && !(faults & kWithImages).empty()},
       {KindOfRun::kIoErrors, 4, 3, on_disk && faults.contains(FaultKind::kIoError)},
       {KindOfRun::kLife, kSeedsPerLife, 6, on_disk && variety.events},
-      {KindOfRun::kLife, 64, 38, is_varied && variety.events && is_tree_in_memory(plan, store)},
+      {KindOfRun::kLife, 64, 38,
+       is_varied && variety.events &&
+           (is_tree_in_memory(plan, store) || has_virtual_network(store))},
       {KindOfRun::kBurst, faults.empty() ? 8U : 16U, 5, contends},
       {KindOfRun::kCascade, store.table == nullptr ? 1 : seeds_per_cascade(plan, *store.table), 2,
        store.takes_strings && has_cascades},

@@ -4,6 +4,7 @@
 
 #include "checker/model/table_offer.h"
 #include "harness/workload/plan/plan.h"
+#include "harness/workload/plan/shape_draws.h"
 #include "harness/workload/table/api_menu.h"
 
 namespace causalcheck {
@@ -20,7 +21,15 @@ enum class KindOfRun : std::uint8_t {
   kLife,         // one store that is filled, drained and rewritten
   kBurst,        // clients repeat conflicting calls in tight loops
   kCascade,
-  kScript,  // of a table's verbs
+  kScript,  // of a table's verbs: one of the kinds below
+  kMap,
+  kQueue,
+  kOperations,
+  kTransactions,
+  kWatches,
+  kChains,
+  kEffects,  // writes that have to show although reads may be stale
+  kSet,      // each key is put once
 };
 
 /// What decides which kinds of run a store can have.
@@ -33,6 +42,14 @@ struct StoreTraits {
 /// Chooses the kind of run for `plan`, as draw_plan made it.
 [[nodiscard]] KindOfRun kind_of_run(const PlanOptions& options, const Plan& plan,
                                     const StoreTraits& store);
+
+/// Draws the kind of a script, given the faults that meet its calls. KindOfRun::kScript if `menu`
+/// allows none.
+[[nodiscard]] KindOfRun kind_of_script(const ApiMenu& menu, const Plan& plan, bool is_calm,
+                                       ShapeDraws& draws);
+
+/// Whether `menu` and `plan` have what a script of this kind needs.
+[[nodiscard]] bool can_run(KindOfRun kind, const ApiMenu& menu, const Plan& plan);
 
 /// Whether few of a table's calls can overlap in its store.
 [[nodiscard]] bool is_synchronous(const TableOffer& offer);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "harness/workload/table/arguments.h"
+#include "harness/workload/table/gap_table.h"
 #include "harness/workload/table/offer.h"
 
 namespace causalcheck {
@@ -70,8 +71,8 @@ StoreAccess StoreAccess::recorded_in(const TableOffer& offer) {
 Datum StoreAccess::recorded() const {
   Datum told = offer.json.with("owned", Datum::of_boolean(is_owned));
   // These change with the library or the protocol, and a saved run has to keep its bytes.
-  for (const char* const name :
-       {"disposable", "apart", "drains", "reads_nodes", "nodes", "needs_cascades", "bursts"}) {
+  for (const char* const name : {"disposable", "apart", "drains", "reads_nodes", "nodes",
+                                 "needs_cascades", "bursts", "nests"}) {
     told = told.with(name, {});
   }
   if (is_owned && is_alone) return told;
@@ -124,19 +125,19 @@ std::map<std::string, std::string> StoreAccess::other_gaps() const {
   if (!call_of(ApiVerb::kPut) && std::ranges::none_of(offer.operations.members(), takes_key)) {
     return gaps;
   }
-  gaps["keys without a prefix"] = "they could be keys of others; " + remedy();
+  note_gap(gaps, veto.empty() ? Gap::kUnprefixedKeys : Gap::kVetoedKeys, {}, remedy());
   const bool expires =
       call_of(ApiVerb::kPutExpiring) || call_of(ApiVerb::kExpire) || offer.contract.ttl_ms > 0;
   if (expires && offer.moves_clock) {
-    gaps["the moment of expiry"] = kExpiresOthers + ("; " + remedy());
+    note_gap(gaps, Gap::kMomentOfExpiry, {}, kExpiresOthers + ("; " + remedy()));
   }
   if (!removal_of("")) {
-    gaps["removal of the test's keys"] = "the table has no delete, so they stay in the store";
+    note_gap(gaps, Gap::kRemovalOfKeys, {}, "the table has no delete, so they stay in the store");
   } else if (offer.is_in_folder) {
-    gaps["removal of the test's keys"] =
-        "the store has data outside its folder, and some may stay there";
+    note_gap(gaps, Gap::kRemovalOfKeys, {},
+             "the store has data outside its folder, and some may stay there");
   } else if (std::ranges::any_of(offer.operations.members(), takes_key)) {
-    gaps["removal of the data of operations"] = "what delete does not reach stays in the store";
+    note_gap(gaps, Gap::kRemovalOfOperations);
   }
   return gaps;
 }

@@ -4,11 +4,13 @@
 #include <utility>
 
 #include "harness/workload/table/arguments.h"
+#include "harness/workload/table/handle_draws.h"
 
 namespace causalcheck {
 namespace {
 
 constexpr double kTourTtlMs = 60'000;
+constexpr int kTourCounter = 9;
 
 }  // namespace
 
@@ -81,15 +83,64 @@ std::vector<Datum> TourDraws::arguments_on(ApiVerb verb, const Datum& key, const
   return drawn.items();
 }
 
-// A handle may lack any read, which is then skipped.
-void TourDraws::use_handle(ApiVerb opened_by, const Datum& key, bool commits) {
+void TourDraws::add_call_of_handle(ApiVerb verb, const Datum& handle, Datum key, Datum held) {
   using enum ApiVerb;
+  const bool writes = row_of(verb).writes;
+  if (verb == kIncrement) {  // it needs a key that has never had another type of value
+    key = key.is_number() ? Datum::of_number(kTourCounter)
+                          : Datum('k' + std::to_string(kTourCounter));
+  } else if (writes && verb != kPut) {
+    held = arguments_.value();
+    add({kPut}, {key, held}, handle);
+  }
+  add({verb}, arguments_on(verb, key, held), handle);
+  if (row_of(verb).opens_handle()) use_handle({verb}, key, held);
+  if (writes) add({kGet}, {key}, handle);
+}
+
+void TourDraws::add_reads_of(const std::vector<Datum>& keys, const Datum& value) {
+  std::vector<Datum> values;
+  for (const Datum& key : keys) {
+    values.push_back(value.is_null() ? arguments_.value() : value);
+    add_if_offered(ApiVerb::kPut, {key, values.back()});
+  }
+  for (const Invocation& method : menu_.methods) {
+    const ApiVerbRow& row = row_of(method.verb);
+    if (!is_further_read(method) || !can_call(method.verb)) continue;
+    const bool takes_each = !row.writes && (row.names_keys() || row.takes(ApiArgument::kPrefix));
+    for (std::size_t i = 0; i < (takes_each ? keys.size() : 1); ++i)
+      visit(method, keys[i], values[i]);
+    if (row.writes) add_if_offered(ApiVerb::kPut, {keys.front(), values.front()});
+  }
+  if (!value.is_null()) return;
+  for (const Datum& key : keys) add_if_offered(ApiVerb::kDelete, {key});
+}
+
+bool TourDraws::is_further_read(const Invocation& method) const {
+  const ApiVerbRow& row = row_of(method.verb);
+  if (needs_clock(method.verb) ||
+      (&method == first_way(ApiVerb::kGet) && menu_.contract.has_default_keys()))
+    return false;
+  return row.only_reads_map() || row.group == ApiGroup::kConditional ||
+         row.group == ApiGroup::kView ||
+         (method.verb == ApiVerb::kTransact && menu_.contract.has_step("get"));
+}
+
+void TourDraws::add_handle(const Invocation& opener) {
+  const Datum& key = arguments_.keys().front();
+  add_if_offered(ApiVerb::kPut, {key, arguments_.value()});
+  visit(opener, key, {});
+}
+
+void TourDraws::use_handle(const Invocation& opener, const Datum& key, const Datum& held) {
+  using enum ApiVerb;
+  const ApiVerb opened_by = opener.verb;
   const Datum handle = last_handle();
-  if (opened_by == kBegin) add({kPut}, {key, arguments_.value()}, handle);
-  if (opened_by == kBegin || opened_by == kSnapshot) {
-    for (const ApiVerb read : {kGet, kHas, kScan, kSize, kEntries}) {
-      add({read}, arguments_on(read, key, {}), handle);
+  if (opens_table(opened_by)) {
+    for (const ApiVerb verb : verbs_of(opener, menu_)) {
+      if (can_call(verb)) add_call_of_handle(verb, handle, key, held);
     }
+    if (opened_by == kBegin) add({kPut}, {key, arguments_.value()}, handle);
   } else if (opened_by == kCursor) {
     for (const ApiVerb move : {kNext, kPrev}) {
       add({kSeek}, {key}, handle);
@@ -98,7 +149,7 @@ void TourDraws::use_handle(ApiVerb opened_by, const Datum& key, bool commits) {
   } else {
     add({kNext}, {}, handle);
   }
-  add({opened_by != kBegin ? kClose : commits ? kCommit : kRollback}, {}, handle);
+  add({opened_by != kBegin ? kClose : held.is_null() ? kRollback : kCommit}, {}, handle);
 }
 
 void TourDraws::visit(const Invocation& method, const Datum& key, const Datum& held) {
@@ -109,7 +160,7 @@ void TourDraws::visit(const Invocation& method, const Datum& key, const Datum& h
     add_if_offered(limit, arguments_on(limit, key, held));
   }
   add(method, arguments_on(method.verb, key, held));
-  if (row.opens_handle()) use_handle(method.verb, key, !held.is_null());
+  if (row.opens_handle()) use_handle(method, key, held);
   if (row.writes || row.reach == ApiReach::kNothing || method.verb == kBegin) {
     add_if_offered(kGet, {key});
   }

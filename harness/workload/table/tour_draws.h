@@ -17,7 +17,7 @@ class TourDraws {
   TourDraws(ShapeDraws& draws, ArgumentDraws& arguments, const ApiMenu& menu, CallScript& script)
       : draws_(draws), arguments_(arguments), menu_(menu), script_(script) {}
 
-  // These five need put and get.
+  // These seven need put and get.
 
   /// Calls each method on a key without a value and on one with a value, and reads the key back.
   void add_map();
@@ -26,6 +26,13 @@ class TourDraws {
   void add_counters();
   void add_namespaces();
   void add_watches();
+  /// Calls each verb of a transaction or snapshot, and commits nothing.
+  void add_handle(const Invocation& opener);
+  /// Puts `value` to `keys`, or plain values if it is null, and reads them in every further way.
+  void add_reads_of(const std::vector<Datum>& keys, const Datum& value);
+  /// Whether `method` of the menu reads values, and the survey of limits has not tried it on all
+  /// keys.
+  [[nodiscard]] bool is_further_read(const Invocation& method) const;
 
   /// The caller drains the queue afterwards.
   void add_queue();
@@ -36,7 +43,8 @@ class TourDraws {
   /// `held` is the value of `key`, or null.
   [[nodiscard]] std::vector<Datum> arguments_on(ApiVerb verb, const Datum& key, const Datum& held);
   void visit(const Invocation& method, const Datum& key, const Datum& held);
-  void use_handle(ApiVerb opened_by, const Datum& key, bool commits);
+  void use_handle(const Invocation& opener, const Datum& key, const Datum& held);
+  void add_call_of_handle(ApiVerb verb, const Datum& handle, Datum key, Datum held);
   void add(Invocation call, std::vector<Datum> arguments, Datum on = {});
   void add_if_offered(ApiVerb verb, std::vector<Datum> arguments, Datum on = {});
   [[nodiscard]] Datum last_handle() const { return Datum::of_number(handles_); }

@@ -263,8 +263,10 @@ class OpenStore:
             return await self.call_watch(self.watches[on], method, arguments)
         if _parts(method)[0] in ("watch", "watch_prefix"):
             return await self.subscribe(Watch(self, client, method, arguments[0]), handle)
+        if returns == "h":
+            self.openers[handle] = client
         if isinstance(on, int):
-            return await self.call_handle(client, method, returns, arguments, on)
+            return await self.call_handle(client, method, returns, arguments, on, handle)
         if method == "wait":
             Clock.wait(arguments[0], may_move=not self.prefix)
             if self.caller.is_driven and not arguments[1]:
@@ -274,8 +276,6 @@ class OpenStore:
             return await self.reconnect(client, arguments[0])
         if method == "getAt":
             return await self.call_table(self.table, method, returns, arguments)
-        if returns == "h":
-            self.openers[handle] = client
         if method == "reopen":
             await self.close()
             self.table = await self.settled(self.open_table())
@@ -354,7 +354,7 @@ class OpenStore:
         iterator: Iterator[object] = iter(rows)
         return {"next": lambda: next(iterator, None), "close": getattr(iterator, "close", None)}
 
-    async def call_handle(self, client: str, method: str, returns: str, arguments: list[Any], number: int) -> Any:
+    async def call_handle(self, client: str, method: str, returns: str, arguments: list[Any], number: int, made: int = 0) -> Any:
         handle = self.handles.get(number)
         if handle is None or (method in ("next", "prev") and not handle.can_move):
             return SKIPPED
@@ -363,7 +363,7 @@ class OpenStore:
         if handle.is_message:
             return await self.call_table(await self.table_for(client, None), method, returns, [handle.target[1]])
         if method not in ("next", "prev", "seek") or function_of(handle.target, method) is None:
-            return await self.call_table(handle.target, handle.ending if method == "close" else method, returns, arguments)
+            return await self.call_table(handle.target, handle.ending if method == "close" else method, returns, arguments, made)
         handle.can_move = False  # a cursor without a place must not be moved
         row = await self.call_table(handle.target, method, returns, arguments)
         handle.can_move = row is not None

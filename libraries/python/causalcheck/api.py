@@ -243,7 +243,7 @@ class _ApiAdapter(_Adapter):
         overlaps = self.is_simulated or not self.hello["in_turn"] or bool(self.hello.get("process_per_client"))
         offer.update(options=self.options, disposable=self.is_disposable, owned=self.is_disposable, probes=True,
                      overlaps=overlaps, cascade=_takes_cascade(store), clock=Clock.is_installed, stretches="sequential", drains=False,
-                     reads_nodes=True, bursts=True)
+                     reads_nodes=True, bursts=True, nests=True)
         if self.network:
             offer.update(overlaps=True, stretches="overlapping")
         served_by = _served_as("api", offer["connects"], self.call.is_driven or any(map(_is_async_function, store.table.values())))

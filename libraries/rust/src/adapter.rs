@@ -83,6 +83,7 @@ impl<'a> Adapter<'a> {
             "cascade": table.is_map() && contract["ttl_ms"].int() == 0 && contract["durability"].text() != "sync",
             "overlaps": store.overlaps, "stretches": if store.overlaps { "overlapping" } else { "sequential" },
             "bursts": true,
+            "nests": true,
         };
         let hello = object! {
             "protocol": 2, "api": self.offer(&store)?.merged(api), "in_turn": !store.overlaps, "key_separator": "-",

@@ -71,14 +71,14 @@ struct Handle {
 }
 
 impl Handle {
-    fn call(&mut self, call: &Call) -> Result<Value> {
+    fn call(&mut self, call: &Call, store: &Store) -> Result<Value> {
         match call.method {
             "close" | "rollback" => self.table.take().ok_or_else(skipped)?.release().map(Value::from),
             "commit" => self.table.take().ok_or_else(skipped)?.value("commit", &[]),
             "next" | "prev" if !self.has_position => Err(skipped()),
             method => {
                 let table = self.table.as_ref().filter(|table| table.has(method)).ok_or_else(skipped)?;
-                let result = table.start(method, call.arguments, call.attempt).and_then(Reply::into_value);
+                let result = table.start(method, call.arguments, call.attempt).and_then(|reply| store.keep(call, reply));
                 self.has_position = matches!(result, Ok(Value::List(_)));
                 result
             }
@@ -170,7 +170,7 @@ impl<'a> Store<'a> {
 
     /// The result of a call that was `Pending`.
     pub fn finish(&self, call: &Call, reply: Reply) -> Result<Value> {
-        if !matches!(call.on, Value::Number(_)) {
+        if !matches!(call.on, Value::Number(_)) || matches!(reply, Reply::Table(_)) {
             return self.keep(call, reply);
         }
         if let Some(entry) = lock(&self.handles).get(&call.on.int()) {
@@ -217,7 +217,7 @@ impl<'a> Store<'a> {
         }
         let entry = lock(&self.handles).get(&number).cloned().ok_or_else(skipped)?;
         let mut handle = lock(&entry.1);
-        handle.call(call)
+        handle.call(call, self)
     }
 
     fn add_watch(&self, call: &Call) -> Result {

@@ -11,6 +11,7 @@
 #include "harness/report/summary/coverage_text.h"
 #include "harness/report/summary/summary_text.h"
 #include "harness/support/text/words.h"
+#include "harness/workload/table/gap_table.h"
 
 namespace causalcheck::cli {
 namespace {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/network/network_offer.h"
 
@@ -20,13 +21,22 @@ constexpr std::uint32_t kRealTimeFailoversOfARun = 4;
 // A store without timers may still look at its clock.
 constexpr std::array<std::uint32_t, 4> kWaitsWithoutTimers{10, 100, 1000, 20'000};
 
+// These do not depend on what was measured, since a store may count ticks or give up after a while.
+constexpr std::array<std::uint32_t, 4> kOutagesMs{1500, 6000, 15'000, 30'000};
+constexpr std::array<std::uint32_t, 4> kRealTimeOutagesMs{2500, 4000, 6000, 10'000};
+constexpr std::uint32_t kCallsOfAShortRunMax = 200;
+
 /// Which links a fault takes: mostly one from its victim, mostly all of its victim, or any.
 enum class Links : std::uint8_t { kFromVictim, kOfVictim, kAny };
 
 class NetworkDraws {
  public:
-  NetworkDraws(ShapeDraws& draws, const ApiMenu& menu, FaultSet armed)
-      : draws_(draws), menu_(menu), pace_(menu.network), nodes_(menu.offer.network->nodes) {
+  NetworkDraws(ShapeDraws& draws, const ApiMenu& menu, FaultSet armed, std::uint64_t seed)
+      : draws_(draws),
+        menu_(menu),
+        pace_(menu.network),
+        nodes_(menu.offer.network->nodes),
+        seed_(seed) {
     for (std::uint32_t i = 0; i < armed.size(); ++i) {
       const FaultKind kind = armed.nth(i);
       if (!why_not_on_network(kind, menu.offer).empty()) continue;
@@ -36,7 +46,7 @@ class NetworkDraws {
     }
   }
 
-  CallScript make(CallScript calls) && {
+  CallScript make(CallScript calls, bool is_sequential) && {
     const std::size_t settle = settle_in(calls);
     script_.reserve(2 * calls.size());
     // Most runs begin once there is a leader. The others disturb its election.
@@ -45,8 +55,38 @@ class NetworkDraws {
     for (ScriptEntry& call : std::span(calls).first(settle)) {
       if (call.invocation.verb != ApiVerb::kWait) calls_.push_back(&call);
     }
+    if (is_sequential) {
+      add_in_sequence();
+    } else if (has_idle_time()) {
+      add_around_idle_time();
+    } else {
+      add_with_faults();
+    }
+    calls[settle].timing = {.after_ms = gap_, .wait_ms = pace_.failover_ms};
+    for (std::size_t i = settle; i < calls.size(); ++i) {
+      if (i == settle || pace_.reads_everywhere)
+        calls[i].awaits = is_real_time() ? ScriptEntry::Await::kLink : ScriptEntry::Await::kLag;
+      script_.push_back(std::move(calls[i]));
+    }
+    return std::move(script_);
+  }
+
+ private:
+  [[nodiscard]] bool is_real_time() const { return menu_.offer.network->is_real_time; }
+  [[nodiscard]] bool has(FaultKind kind) const { return std::ranges::count(kinds_, kind) > 0; }
+  /// How often the shortest timer fires in this time, which is what the time costs.
+  [[nodiscard]] std::uint32_t ticks_in(std::uint32_t ms) const {
+    return pace_.shortest_timer_ms == 0 ? 0 : ms / pace_.shortest_timer_ms;
+  }
+
+  void add_with_faults() {
+    choose_maintenance();
+    if (calls_.size() > kCallsOfAShortRunMax) return add_long_run();
+    if (kinds_.empty()) return add_mixture();
+    if (is_real_time() ? seed_ % 2 == 1 : draws_.one_in(12 + ticks_in(20))) return add_outage();
     const bool fails_over = pace_.failover_ms > kCallPatienceMs + 2 * pace_.call_ms;
-    const std::uint32_t lot = kinds_.empty() ? 8 : draws_.below(8);
+    if (!is_real_time() && draws_.one_in(fails_over ? 3 : 6)) make_rough();
+    const std::uint32_t lot = draws_.below(8);
     if (lot < (fails_over ? 4U : 1U)) {
       add_failovers();
     } else if (lot < (fails_over ? 6U : 4U)) {
@@ -54,13 +94,155 @@ class NetworkDraws {
     } else {
       add_mixture();
     }
-    for (std::size_t i = settle; i < calls.size(); ++i) script_.push_back(std::move(calls[i]));
-    script_[script_.size() - (calls.size() - settle)].timing = {.after_ms = gap_,
-                                                                .wait_ms = pace_.failover_ms};
-    return std::move(script_);
   }
 
- private:
+  /// One node gets the calls that were drawn for one client.
+  void add_in_sequence() {
+    const bool has_one_client = std::ranges::all_of(calls_, [](const ScriptEntry* call) {
+      return call->client == "A" && call->invocation.verb != ApiVerb::kOperation;
+    });
+    const std::string client = client_label(draws_.one_in(2) ? 0 : draws_.below(nodes_));
+    gap_ = 2 * pace_.start_ms;
+    for (ScriptEntry* const call : calls_) {
+      if (has_one_client) call->client = client;
+      call->timing.wait_ms = pace_.patience_ms();
+      add(std::move(*call));
+      gap_ = 1;
+    }
+  }
+
+  /// Seeds take turns, so that a short campaign has such a run. Costly ones are rarer.
+  [[nodiscard]] bool has_idle_time() const {
+    const std::uint32_t period = std::clamp(ticks_in(pace_.longest_timer_ms) / 200, 48U, 256U);
+    return !is_real_time() && !aim_of(seed_) && seed_ % period == 23;
+  }
+
+  /// Every timer fires before the last calls, also one that counts the ticks of another.
+  void add_around_idle_time() {
+    constexpr std::uint32_t kMinuteMs = 61'000;
+    const auto last = calls_.end() - (std::ssize(calls_) + 3) / 4;
+    const std::deque<ScriptEntry*> later(last, calls_.end());
+    calls_.erase(last, calls_.end());
+    add_with_faults();
+    rough_kinds_.clear();
+    add_change({}, false);
+    const double ms =
+        std::clamp<double>(6100.0 * pace_.shortest_timer_ms,
+                           pace_.shortest_timer_ms == 0 ? kMinuteMs : 0, 10 * kMinuteMs);
+    add({.verb = Verb::kInvoke,
+         .invocation = {ApiVerb::kWait,
+                        {},
+                        Datum::of_list({Datum::of_number(ms), Datum::of_boolean(false)})},
+         .awaits = ScriptEntry::Await::kLag});
+    calls_ = later;
+    add_calls(calls_.size());
+  }
+
+  void add_lasting_fault() {
+    const FaultKind kind = has(FaultKind::kPartition) && !draws_.one_in(3) ? FaultKind::kPartition
+                                                                           : draws_.pick(kinds_);
+    add_fault(kind, Links::kOfVictim, draws_.one_in(6));
+  }
+
+  /// One fault lasts for seconds. Few calls follow it, since a later write may repair its harm.
+  void add_outage() {
+    add_calls(calls_.size() / 2);
+    add_lasting_fault();
+    add_calls(calls_.size() * draws_.between(2, 4) / 4);
+    gap_ = draws_.one_of(is_real_time() ? kRealTimeOutagesMs : kOutagesMs);
+    add_calls(calls_.size() / 2);
+    add_change({}, false);
+    add_calls(calls_.size());
+  }
+
+  /// Most calls succeed, and a node misses so many writes that it may need a snapshot.
+  void add_long_run() {
+    std::string client = "A";
+    for (ScriptEntry* const call : calls_) {
+      const Invocation& made = call->invocation;
+      if (draws_.one_in(8)) client = client_label(draws_.below(nodes_));
+      if (made.handle == 0 && !made.on.is_number() && made.verb != ApiVerb::kReconnect)
+        call->client = client;
+    }
+    overlaps_of_eight_ = std::min(overlaps_of_eight_, 1U);
+    calls_per_long_wait_ = kCallsOfAShortRunMax;
+    for (const std::size_t most = calls_.size() / 2; !calls_.empty();) {
+      add_calls(1 + draws_.below(most));
+      if (kinds_.empty()) continue;
+      victim();
+      add_lasting_fault();
+      gap_ = 2 * pace_.failover_ms;
+      add_calls(draws_.below(most));
+      add_change({}, false);
+    }
+  }
+
+  /// From now on all links are slow, and each keeps changing by itself. Every change is an entry
+  /// of the script, so that the shrinker can keep the few that matter.
+  void make_rough() {
+    for (const FaultKind kind : {FaultKind::kDelay, FaultKind::kReorder, FaultKind::kLoss}) {
+      if (has(kind)) rough_kinds_.insert(rough_kinds_.end(), draws_.between(1, 2), kind);
+    }
+    spread_ms_ = std::max(4U, pace_.failover_ms / draws_.one_of<4>({2, 4, 10, 30}));
+  }
+
+  /// Spreads such changes over the wait before the next entry. Links with a fault keep it.
+  void add_rough_changes() {
+    constexpr std::size_t kEntriesMax = 400;
+    const std::uint32_t pause_max = 2 + std::max(2 * spread_ms_, gap_ / 2) / nodes_;
+    do {
+      const std::uint32_t from = draws_.below(nodes_);
+      const std::uint32_t to = (from + 1 + draws_.below(nodes_ - 1)) % nodes_;
+      if (script_.size() > kEntriesMax) return;
+      ScriptEntry entry{.kind = ScriptEntry::Kind::kNetwork,
+                        .change = {draws_.pick(rough_kinds_), bit_of(from), bit_of(to)}};
+      if (entry.change.fault == FaultKind::kLoss) {
+        entry.change.count = draws_.between(1, 3);
+      } else {
+        entry.change.ms = static_cast<std::int32_t>(draws_.between(1, spread_ms_));
+      }
+      if (has_fault(from, to)) {
+        if (draws_.one_in(4)) return;
+        continue;
+      }
+      entry.timing.after_ms = std::min(gap_, draws_.below(pause_max));
+      gap_ -= entry.timing.after_ms;
+      script_.push_back(std::move(entry));
+    } while (gap_ > 0);
+  }
+
+  [[nodiscard]] bool has_fault(std::uint32_t from, std::uint32_t to) const {
+    return std::ranges::any_of(link_faults_, [&](const NetworkChange& one) {
+      const auto covers = [&one](std::uint32_t a, std::uint32_t b) {
+        return (one.from & bit_of(a)) != 0 && (one.to & bit_of(b)) != 0;
+      };
+      return covers(from, to) || (one.both_ways && covers(to, from));
+    });
+  }
+
+  /// In most runs, some ways of `maintain` come as faults do: often, and at any node.
+  void choose_maintenance() {
+    // The checks of isolation levels take only runs of transactions.
+    const auto transacts = [](const ScriptEntry* call) {
+      return call->invocation.verb == ApiVerb::kTransact;
+    };
+    if (std::ranges::all_of(calls_, transacts)) return;
+    for (const Invocation& method : menu_.methods) {
+      if (method.verb == ApiVerb::kMaintain && !draws_.one_in(3)) maintenance_.push_back(&method);
+    }
+    if (maintenance_.empty()) return;
+    entries_per_maintenance_ = draws_.one_of<4>({1, 2, 4, 8}) *
+                               static_cast<std::uint32_t>(1 + calls_.size() / kCallsOfAShortRunMax);
+  }
+
+  void add_maintenance() {
+    ScriptEntry entry{.verb = Verb::kInvoke, .invocation = *draws_.pick(maintenance_)};
+    entry.client = client_label(draws_.below(nodes_));
+    entry.timing = {.after_ms = draws_.below(gap_ + 1), .wait_ms = 0};
+    gap_ -= entry.timing.after_ms;
+    script_.push_back(std::move(entry));
+  }
+
   /// Faults pile up, and end in any order.
   void add_mixture() {
     while (!calls_.empty()) {
@@ -101,14 +283,11 @@ class NetworkDraws {
   /// each that succeeds repairs what the changes of leader have left behind.
   void add_failovers() {
     const std::uint32_t calls_max = draws_.one_of<3>({1, 2, 4});
-    const bool restarts = std::ranges::count(kinds_, FaultKind::kCrash) > 0 && draws_.one_in(2);
-    const bool cuts = std::ranges::count(kinds_, FaultKind::kPartition) > 0;
+    const bool restarts = has(FaultKind::kCrash) && draws_.one_in(2);
     for (std::uint32_t left = draws_.one_of<3>({4, 8, 12}); left > 0 && time_left_ > 0; --left) {
       if (faults_since_heal_ > 0) add_change({}, false);
       victim_ = (victim_ + 1 + draws_.below(nodes_ - 1)) % nodes_;
-      const FaultKind kind =
-          cuts && !draws_.one_in(3) ? FaultKind::kPartition : draws_.pick(kinds_);
-      add_fault(kind, Links::kOfVictim, draws_.one_in(6));
+      add_lasting_fault();
       add_calls(draws_.between(0, calls_max));
       if (restarts && draws_.one_in(2)) {
         victim_ = draws_.below(nodes_);
@@ -137,7 +316,7 @@ class NetworkDraws {
         !needs_result && (call.start != 0 || draws_.below(8) < overlaps_of_eight_);
     call.start = call.end = 0;
     call.awaits = ScriptEntry::Await::kNo;
-    call.timing.wait_ms = overlaps ? 0 : kCallPatienceMs + 2 * pace_.call_ms;
+    call.timing.wait_ms = overlaps ? 0 : kCallPatienceMs + (2 + spread_ms_ / 2) * pace_.call_ms;
     // The next calls come right behind a write that had to wait for a timeout, such as a lease.
     if (is_patient_ && !overlaps && faults_since_heal_ > 0 && call.writes() && draws_.one_in(2)) {
       call.timing.wait_ms = *call.timing.wait_ms + 2 * spend(pace_.failover_ms);
@@ -153,6 +332,11 @@ class NetworkDraws {
   }
 
   void add(ScriptEntry entry) {
+    // An aimed fault has to follow its write at once.
+    if (entry.timing.trigger == NetworkTiming::Trigger::kNone) {
+      if (!maintenance_.empty() && draws_.one_in(entries_per_maintenance_)) add_maintenance();
+      if (!rough_kinds_.empty()) add_rough_changes();
+    }
     entry.timing.after_ms = std::exchange(gap_, 0);
     script_.push_back(std::move(entry));
   }
@@ -249,6 +433,8 @@ class NetworkDraws {
       gap_ = std::max(gap_, kCallPatienceMs + (draws_.one_in(2) ? long_wait() : pace_.call_ms));
     }
     add(std::move(entry));
+    if (change == NetworkChange{}) link_faults_.clear();
+    if (change.fault && change.from != kAllNodes) link_faults_.push_back(change);
   }
 
   [[nodiscard]] bool follows_write() const {
@@ -294,8 +480,7 @@ class NetworkDraws {
   }
 
   [[nodiscard]] std::uint64_t time_of_a_run() {
-    if (menu_.offer.network->is_real_time)
-      return kRealTimeFailoversOfARun * std::uint64_t{pace_.failover_ms} + 200;
+    if (is_real_time()) return kRealTimeFailoversOfARun * std::uint64_t{pace_.failover_ms} + 200;
     if (pace_.shortest_timer_ms == 0) return UINT32_MAX;
     const std::uint64_t tick = pace_.shortest_timer_ms;
     const std::uint64_t failover = pace_.failover_ms;
@@ -307,16 +492,22 @@ class NetworkDraws {
   const ApiMenu& menu_;
   const NetworkPace& pace_;
   const std::uint32_t nodes_;
+  const std::uint64_t seed_;
   const std::uint32_t calls_per_change_ = draws_.one_of<4>({2, 3, 5, 10});
   const std::uint32_t faults_per_heal_ = draws_.one_of<3>({1, 2, 5});
-  const std::uint32_t calls_per_long_wait_ = draws_.one_of<4>({4, 12, 40, 40});
-  const std::uint32_t overlaps_of_eight_ = pace_.call_ms > 0 ? draws_.one_of<4>({0, 1, 4, 7})
-                                                             : draws_.one_of<4>({0, 0, 1, 4});
+  std::uint32_t calls_per_long_wait_ = draws_.one_of<4>({4, 12, 40, 40});
+  std::uint32_t overlaps_of_eight_ = pace_.call_ms > 0 ? draws_.one_of<4>({0, 1, 4, 7})
+                                                       : draws_.one_of<4>({0, 0, 1, 4});
   const bool is_patient_ = draws_.one_in(4);
   bool hurries_ = draws_.one_in(2);
   std::uint32_t victim_ = draws_.below(nodes_);
   std::uint64_t time_left_ = time_of_a_run();
   std::vector<FaultKind> kinds_{};  // each as often as its weight
+  std::vector<FaultKind> rough_kinds_{};
+  std::uint32_t spread_ms_ = 0;               // of the delays of a rough network
+  std::vector<NetworkChange> link_faults_{};  // since the last full heal
+  std::vector<const Invocation*> maintenance_{};
+  std::uint32_t entries_per_maintenance_ = 1;
   std::uint32_t faults_since_heal_ = 0;
   std::uint32_t gap_ = 0;             // before the next entry
   std::deque<ScriptEntry*> calls_{};  // that are still to be added
@@ -325,8 +516,20 @@ class NetworkDraws {
 
 }  // namespace
 
-void draw_network(ShapeDraws& draws, const ApiMenu& menu, FaultSet armed, Plan& plan) {
-  plan.script = NetworkDraws(draws, menu, armed).make(std::move(plan.script));
+FaultSet take_network_faults(const PlanOptions& options, const ApiMenu& menu, Plan& plan) {
+  constexpr std::uint32_t kRunsPerCalmRun = 16;
+  const FaultSet armed = faults_of(std::exchange(plan.faults, {}));
+  if (aim_of(plan.seed)) return armed;
+  // A campaign in real time has too few runs to leave faults out of any.
+  if (menu.offer.network->is_real_time) return faults_of(options.faults);
+  // Errors and wrong results that need no fault are the easiest to understand.
+  return ShapeDraws(split_mix(plan.seed) + 12).one_in(kRunsPerCalmRun) ? FaultSet() : armed;
+}
+
+void draw_network(ShapeDraws& draws, const ApiMenu& menu, FaultSet armed, bool is_sequential,
+                  Plan& plan) {
+  plan.script =
+      NetworkDraws(draws, menu, armed, plan.seed).make(std::move(plan.script), is_sequential);
   plan.faults = names_of(faults_in(plan.script));
   plan.converges = true;
 }

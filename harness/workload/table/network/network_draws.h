@@ -6,11 +6,17 @@
 
 namespace causalcheck {
 
+/// Disarms `plan`, and returns the faults for its network.
+[[nodiscard]] FaultSet take_network_faults(const PlanOptions& options, const ApiMenu& menu,
+                                           Plan& plan);
+
 /// Turns a script of calls into one for a simulated network: it gives each call its time, and puts
 /// faults of the armed kinds between them. The script has ApiVerb::kSettle.
 ///
 /// Each run has its own rates of faults, of overlapping calls and of long waits (swarm testing).
 /// Long waits are as long as the store's timers and failovers, which the menu's NetworkPace has.
-void draw_network(ShapeDraws& draws, const ApiMenu& menu, FaultSet armed, Plan& plan);
+/// A script that `is_sequential` gets neither faults nor overlaps.
+void draw_network(ShapeDraws& draws, const ApiMenu& menu, FaultSet armed, bool is_sequential,
+                  Plan& plan);
 
 }  // namespace causalcheck

@@ -1,0 +1,273 @@
+#include "harness/run/network/network_ending.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "checker/explain/call_text.h"
+#include "checker/judge/failure_cause.h"
+#include "checker/judge/model_report.h"
+#include "checker/model/call_errors.h"
+#include "harness/run/awaited_read.h"
+#include "harness/run/failed_calls.h"
+#include "harness/support/text/words.h"
+#include "harness/workload/plan/script_rules.h"
+#include "harness/workload/table/probing_calls.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr std::int64_t kLongPatienceMs = 600'000;
+constexpr std::int64_t kCatchUpMs = 70'000;
+
+bool has_finished(const ApiCall& call) { return !call.reply.is_unknown(); }
+
+/// Whether it never had an answer, not even an error.
+bool is_silent(const ApiCall& call) {
+  return call.reply.is_unknown() && call.reply.result.text().empty();
+}
+
+bool is_refused(const ApiCall& call) {
+  // An operation of the user's may be refused for its arguments.
+  return call.reply.status == ApiReply::Status::kRejected &&
+         call.invocation.verb != ApiVerb::kOperation;
+}
+
+/// Whether more time could change its verdict.
+bool may_only_lag(const Report& report) {
+  return report.verdict == Verdict::kBreaks &&
+         std::ranges::all_of(all_violations(report), [](const Violation* one) {
+           return one->guarantee == Guarantee::kConvergence ||
+                  one->guarantee == Guarantee::kNoLostWrites ||
+                  one->guarantee == Guarantee::kNoLostUpdates;
+         });
+}
+
+}  // namespace
+
+NetworkEnding::NetworkEnding(NetworkDriver& driver, std::span<const ScriptEntry> entries,
+                             std::int64_t lag_ms)
+    : driver_(driver),
+      patience_(entries.front().awaits),
+      failover_ms_(patience_of(entries.front())),
+      reads_(entries.subspan(1)),
+      lag_ms_(lag_ms) {}
+
+// Gossip may reach each peer by chance, and a backoff grows with the outage. A store may also count
+// ticks, or have timers that its library does not report.
+void NetworkEnding::set_limits(std::int64_t outage_ms) {
+  const std::int64_t rounds = std::int64_t{20} * driver_.offer().network->nodes;
+  const std::int64_t tick = driver_.report().shortest_timer;
+  const std::int64_t longest = driver_.report().longest_timer;
+  first_pause_ = std::max({std::int64_t{kCallPatienceMs}, failover_ms_ / 2, tick});
+  if (driver_.offer().network->is_real_time) {
+    limit_ms_ = expected_ms_ = std::max(lag_ms_, 5 * failover_ms_);
+    return;
+  }
+  expected_ms_ =
+      std::max({lag_ms_, std::int64_t{10'000}, 1000 * tick, rounds * failover_ms_, 2 * outage_ms,
+                std::min(rounds * longest, std::max(10 * longest, 20'000 * tick))});
+  limit_ms_ = std::max(expected_ms_, patience_ == ScriptEntry::Await::kLag ? kLongPatienceMs : 0);
+}
+
+void NetworkEnding::await_write(const ScriptEntry& entry) {
+  const auto lacks_write = [&] {
+    driver_.call(entry.invocation, client_of(entry), patience_of(entry));
+    if (!driver_.flush()) return false;
+    driver_.give_up_calls();
+    return lacks_latest_write(driver_.history(), driver_.contract(), false);
+  };
+  if (!lacks_write()) return;
+  set_limits(0);
+  // One write without an effect is enough to report, and read-your-writes needs no wait for that.
+  const bool is_lag = !has_outlasted_lag_ && !driver_.contract().reads_own_writes &&
+                      needs_whole_lag(entry.awaits, driver_.history());
+  for (const std::int64_t began = now(); now() - began < (is_lag ? limit_ms_ : 8 * first_pause_);) {
+    driver_.retract_from(calls().size() - 1);
+    driver_.idle(1 + (now() - began) / 2);
+    if (!lacks_write()) return;
+  }
+  calls().back().was_repeated = true;
+  calls().back().outlasted_lag = is_lag;
+  has_outlasted_lag_ = has_outlasted_lag_ || is_lag;
+}
+
+/// Calls `round(patience, is_last)` until it returns true.
+template <class Round>
+void NetworkEnding::repeat_rounds(const Round& round) {
+  constexpr std::int64_t kLimitsOfRest = 4;
+  rounds_began_ = now();
+  has_finished_.clear();
+  was_served_ = false;
+  for (std::int64_t pause = first_pause_;;) {
+    const std::size_t first = calls().size();
+    const std::int64_t spent = now() - rounds_began_;
+    const bool is_last = spent >= limit_ms_;
+    // The calls that earlier rounds have given up may be what starves the others.
+    if (is_last && std::ranges::count(has_finished_, false) > 0 &&
+        !driver_.offer().network->is_real_time) {
+      driver_.idle(kLimitsOfRest * expected_ms_);
+    }
+    if (round(2 * pause, is_last) || is_last || !driver_.flush()) return;
+    driver_.retract_from(first);
+    if (spent < expected_ms_) {
+      driver_.idle(pause);
+      pause += pause / 2;
+    } else {
+      driver_.idle(std::min(spent, limit_ms_ - spent));
+      if (!driver_.flush()) return;
+    }
+  }
+}
+
+/// Whether each call from `first` on has finished in some round, and not all were refused. In the
+/// last round, anything else is a failure.
+bool NetworkEnding::have_finished(std::size_t first, bool is_last) {
+  driver_.give_up_calls();
+  const auto round = std::span(calls()).subspan(first);
+  has_finished_.resize(round.size());
+  for (std::size_t i = 0; i < round.size(); ++i) {
+    if (!has_finished(round[i])) continue;
+    has_finished_[i] = true;
+    was_served_ = was_served_ || !is_refused(round[i]);
+  }
+  auto stuck = round.begin() + (std::ranges::find(has_finished_, false) - has_finished_.begin());
+  if (stuck == round.end() && !was_served_) stuck = round.begin();
+  if (stuck == round.end()) return true;
+  if (!is_last) return false;
+  const std::string outcome = stuck->reply.result.text().empty() && !is_refused(*stuck)
+                                  ? " does not finish"
+                                  : outcome_text(*stuck);
+  const std::string where = is_refused(*stuck) ? "every node" : node_name(stuck->node.value_or(0));
+  driver_.record_failure(kNoProgress,
+                         fmt::format("{} ms after the last fault has ended, {} at {}{}",
+                                     grouped(static_cast<std::uint64_t>(limit_ms_)),
+                                     invocation_text(stuck->invocation), where, outcome));
+  return false;
+}
+
+/// Whether equal reads from `first` on have equal results, which is faster than the checker.
+bool NetworkEnding::seem_to_agree(std::size_t first) {
+  const auto round = std::span(calls()).subspan(first);
+  return std::ranges::all_of(round, [&](const ApiCall& call) {
+    if (call.invocation.verb != ApiVerb::kGet || !call.reply.is_ok()) return true;
+    const auto earliest = std::ranges::find_if(round, [&](const ApiCall& other) {
+      return other.reply.is_ok() && other.invocation == call.invocation;
+    });
+    return earliest->reply.result == call.reply.result;
+  });
+}
+
+/// Whether a replica that served reads before the faults has rejected one from `first` on, and may
+/// still be catching up. One that never does is a gap, since it may have left the group.
+bool NetworkEnding::awaits_replica(std::size_t first) {
+  if (now() - rounds_began_ >= std::max(expected_ms_, kCatchUpMs)) return false;
+  for (std::size_t i = 0; i < reads_.size() && first + i < calls().size(); ++i) {
+    const ApiCall& read = calls()[first + i];
+    if (reads_[i].awaits != ScriptEntry::Await::kNo && read.invocation.verb == ApiVerb::kGet &&
+        is_refused(read))
+      return true;
+  }
+  return false;
+}
+
+void NetworkEnding::read_until_agreed() {
+  constexpr std::uint32_t kRoundsUnchecked = 4;
+  const bool may_lag = !driver_.contract().sees_latest();
+  if (may_lag && !is_claimed(driver_.history().declared, Guarantee::kConvergence)) return;
+  std::uint32_t rounds = 0;
+  repeat_rounds([&](std::int64_t patience_ms, bool is_last) {
+    const std::size_t first = calls().size();
+    for (const ScriptEntry& read : reads_)
+      driver_.call(read.invocation, client_of(read), patience_ms);
+    if (!driver_.flush() || !have_finished(first, is_last)) return false;
+    const auto round = std::span(calls()).subspan(first);
+    if (!is_last && (!std::ranges::all_of(round, &has_finished) ||
+                     std::ranges::all_of(round, &is_refused) || awaits_replica(first)))
+      return false;
+    if (may_lag && !is_last && ++rounds != kRoundsUnchecked && !seem_to_agree(first) &&
+        !driver_.contract().evicts)
+      return false;
+    Report report = judge_against_model(driver_.history());
+    if (may_lag && !is_last && may_only_lag(report)) return false;
+    report_ = std::move(report);
+    return true;
+  });
+}
+
+/// One call of each other method of a map or a queue that has been left without an answer.
+std::vector<Invocation> NetworkEnding::unanswered_methods() {
+  std::vector<Invocation> methods;
+  for (const ApiCall& call : calls()) {
+    if (!is_silent(call)) continue;
+    Invocation made = call.invocation;
+    if (made.verb == ApiVerb::kDrain) made = {ApiVerb::kDequeue};
+    const bool is_other = (row_of(made.verb).is_on_map() || made.verb == ApiVerb::kDequeue) &&
+                          made.on.is_null() && made.verb != ApiVerb::kPut &&
+                          made.verb != ApiVerb::kGet;
+    const auto is_alike = [&made](const Invocation& one) { return one.method() == made.method(); };
+    if (is_other && std::ranges::none_of(methods, is_alike)) {
+      methods.push_back(made);
+    }
+  }
+  return methods;
+}
+
+// No later read could show these writes, so they are recorded only if they fail.
+void NetworkEnding::call_everywhere(const std::vector<Invocation>& probes, bool may_all_reject) {
+  if (probes.empty() || !driver_.flush()) return;
+  const ClientId nodes = driver_.offer().network->nodes;
+  repeat_rounds([&](std::int64_t patience_ms, bool is_last) {
+    const std::size_t first = calls().size();
+    for (const Invocation& probe : probes) {
+      for (ClientId client = 0; client < nodes; ++client) driver_.call(probe, client, patience_ms);
+    }
+    if (!driver_.flush()) return false;
+    driver_.give_up_calls();
+    was_served_ = was_served_ || may_all_reject;
+    has_finished_.resize(calls().size() - first);
+    for (std::size_t i = 0; i < has_finished_.size(); ++i) {
+      const ApiCall& call = calls()[first + i];
+      const bool is_enough = patience_ == ScriptEntry::Await::kNo
+                                 ? i >= nodes && !is_silent(call)
+                                 : model::may_refuse(first + i, driver_.history()) ||
+                                       (row_of(call.invocation.verb).group == ApiGroup::kUpkeep &&
+                                        call.reply.status != ApiReply::Status::kThrew);
+      if (is_enough) has_finished_[i] = true;
+    }
+    const bool has_passed = have_finished(first, is_last);
+    const auto is_hidden = [has_passed](const ApiCall& call) {
+      return has_passed || call.reply.is_ok();
+    };
+    const auto round = calls().begin() + static_cast<std::ptrdiff_t>(first);
+    calls().erase(std::remove_if(round, calls().end(), is_hidden), calls().end());
+    return has_passed;
+  });
+}
+
+std::optional<Report> NetworkEnding::run() && {
+  const bool is_older = patience_ == ScriptEntry::Await::kNo;
+  driver_.change({});
+  driver_.idle(2);  // what was held arrives
+  driver_.mark(ApiVerb::kSettle, kCallPatienceMs + failover_ms_);
+  if (!driver_.flush()) return std::nullopt;
+  set_limits(is_older || !driver_.history().faults.empty() ? now() : 0);
+  if (!reads_.empty()) read_until_agreed();
+  if (report_ && report_->verdict == Verdict::kBreaks) return std::move(report_);
+  std::vector<Invocation> probes;
+  if (is_older) {
+    probes = unanswered_methods();
+  } else {
+    // These come first, since the write may give their key a value of another type.
+    for (ApiCall& call : failed_calls(driver_.history()))
+      probes.push_back(std::move(call.invocation));
+    call_everywhere(std::exchange(probes, {}), true);
+  }
+  probes.insert(probes.begin(), probing_calls(driver_.offer()).front().invocation);
+  call_everywhere(probes, !is_older && model::may_be_full(calls().size() - 1, driver_.history()));
+  return std::move(report_);
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "checker/verdict.h"
+#include "harness/run/network/network_driver.h"
+
+namespace causalcheck {
+
+/// Decides when nodes have had enough time, and what has to work by then.
+///
+/// At ApiVerb::kSettle all faults end. The reads after it are repeated, with longer and longer
+/// pauses, until they finish and agree, and only their last round is recorded. Then each method
+/// that has failed, and a write, has to finish at each node.
+///
+/// The `awaits` of that entry says for how long. With Await::kLink the limit follows from the
+/// nodes' timers, and with Await::kLag it is also many virtual minutes. Plans without it keep the
+/// ending that they were saved with, in which an error passes for a response.
+class NetworkEnding {
+ public:
+  /// `entries` are ApiVerb::kSettle and the reads after it. They and `driver` outlive this object.
+  NetworkEnding(NetworkDriver& driver, std::span<const ScriptEntry> entries, std::int64_t lag_ms);
+
+  /// Repeats the read of `entry` until it shows the latest write.
+  void await_write(const ScriptEntry& entry);
+  /// Returns the report of the history, if it has been checked on the way.
+  [[nodiscard]] std::optional<Report> run() &&;
+
+ private:
+  [[nodiscard]] std::vector<ApiCall>& calls() { return driver_.history().api_calls; }
+  [[nodiscard]] std::int64_t now() const { return driver_.report().now.ms; }
+  void set_limits(std::int64_t outage_ms);
+  template <class Round>
+  void repeat_rounds(const Round& round);
+  bool have_finished(std::size_t first, bool is_last);
+  bool seem_to_agree(std::size_t first);
+  bool awaits_replica(std::size_t first);
+  void read_until_agreed();
+  std::vector<Invocation> unanswered_methods();
+  void call_everywhere(const std::vector<Invocation>& probes, bool may_all_reject);
+
+  NetworkDriver& driver_;
+  const ScriptEntry::Await patience_;
+  const std::int64_t failover_ms_;
+  const std::span<const ScriptEntry> reads_;
+  const std::int64_t lag_ms_;
+  std::int64_t first_pause_ = 0;
+  std::int64_t expected_ms_ = 0;  // the time to recover, going by the timers
+  std::int64_t limit_ms_ = 0;
+  std::int64_t rounds_began_ = 0;
+  std::vector<bool> has_finished_{};  // in some round, by the place of a call in its round
+  bool was_served_ = false;
+  bool has_outlasted_lag_ = false;
+  std::optional<Report> report_{};
+};
+
+}  // namespace causalcheck

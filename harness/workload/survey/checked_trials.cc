@@ -1,0 +1,92 @@
+#include "harness/workload/survey/checked_trials.h"
+
+#include <algorithm>
+#include <functional>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "checker/checker.h"
+#include "harness/workload/table/arguments.h"
+#include "harness/workload/table/call_draws.h"
+#include "harness/workload/table/gap_table.h"
+#include "harness/workload/table/handle_draws.h"
+#include "harness/workload/table/tour_draws.h"
+
+namespace causalcheck {
+namespace {
+
+const History* run_tour(const ApiMenu& menu, TrialScript& script, TrialScript::Length length,
+                        const std::function<void(TourDraws&)>& write) {
+  if (!menu_has(menu, ApiVerb::kPut) || !menu_has(menu, ApiVerb::kGet)) return nullptr;
+  ShapeDraws draws(0);
+  ArgumentDraws arguments(draws, menu.offer, menu.pools);
+  arguments.choose_keys(menu.pools.families.front(), 1);
+  script.begin();
+  TourDraws tour(draws, arguments, menu, script.plan().script);
+  write(tour);
+  return script.run(length);
+}
+
+void check_tour(const History* history, const TrialScript& script, Trials& trials) {
+  if (history == nullptr || !trials.findings.empty()) return;
+  if (auto finding = script.finding_in(*history, check(*history)))
+    trials.findings.push_back(*std::move(finding));
+}
+
+}  // namespace
+
+void survey_handles(ApiMenu& menu, const Plan& empty, Trials& trials) {
+  TrialScript script(menu, empty, trials);
+  for (const Invocation& opener : menu.methods) {
+    if (!opens_table(opener.verb)) continue;
+    std::vector<ApiVerb>& verbs = menu.verbs_of_handles[opener.method()] =
+        possible_verbs_of(opener, menu);
+    const auto run = [&] {
+      return run_tour(menu, script, TrialScript::Length::kWhole,
+                      [&](TourDraws& tour) { tour.add_handle(opener); });
+    };
+    const History* const history = run();
+    std::erase_if(verbs, needs_clock);
+    if (history == nullptr) continue;
+    bool is_open = false;
+    for (const ApiCall& call : history->api_calls) {
+      const ApiVerb verb = call.invocation.verb;
+      if (verb == opener.verb) is_open = call.reply.is_ok();
+      if (!is_open || !call.invocation.on.is_number()) continue;
+      if (call.reply.status == ApiReply::Status::kSkipped) {
+        std::erase(verbs, verb);
+      } else if (needs_clock(verb)) {
+        note_gap(menu.pools.left_out, Gap::kExpiryInHandle, opener.method());
+      }
+    }
+    check_tour(run(), script, trials);
+  }
+}
+
+void try_all_reads(const ApiMenu& menu, const Variety& variety, const Plan& empty, Trials& trials) {
+  if (trials.is_late() || !trials.findings.empty()) return;
+  TrialScript script(menu, empty, trials);
+  const std::vector<KeyFamily>& families = menu.pools.families;
+  const History* const history =
+      run_tour(menu, script, TrialScript::Length::kShort, [&](TourDraws& tour) {
+        const auto reads = [&tour](const Invocation& method) {
+          return tour.is_further_read(method);
+        };
+        if (std::ranges::none_of(menu.methods, reads)) return;
+        for (const Datum& value : menu.pools.unusual_values) {
+          if (variety.values && !value.is_null())
+            tour.add_reads_of({families.front().keys.front()}, value);
+        }
+        for (std::size_t i = 1; variety.keys && i < families.size(); ++i) {
+          // Some verbs get only the first key.
+          std::vector<Datum> keys = families[i].keys;
+          std::stable_partition(keys.begin(), keys.end(),
+                                [](const Datum& key) { return !is_plain(key); });
+          tour.add_reads_of(keys, {});
+        }
+      });
+  check_tour(history, script, trials);
+}
+
+}  // namespace causalcheck

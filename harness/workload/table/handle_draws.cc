@@ -1,0 +1,117 @@
+#include "harness/workload/table/handle_draws.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "harness/workload/table/arguments.h"
+
+namespace causalcheck {
+
+std::vector<ApiVerb> possible_verbs_of(const Invocation& opener, const ApiMenu& menu) {
+  std::vector<ApiVerb> verbs;
+  for (std::size_t i = 0; i < kApiVerbs.size() && opens_table(opener.verb); ++i) {
+    const auto verb = static_cast<ApiVerb>(i);
+    const ApiVerbRow& row = row_of(verb);
+    const bool is_cursor = row.group == ApiGroup::kView && !opens_table(verb);
+    const bool fits = opener.verb == ApiVerb::kBegin ? row.is_on_map() : row.only_reads_map();
+    if (fits || (is_cursor && menu.offer.nests_handles)) verbs.push_back(verb);
+  }
+  return verbs;
+}
+
+std::vector<ApiVerb> verbs_of(const Invocation& opener, const ApiMenu& menu) {
+  const auto known = menu.verbs_of_handles.find(opener.method());
+  if (known != menu.verbs_of_handles.end()) return known->second;
+  std::vector<ApiVerb> verbs = possible_verbs_of(opener, menu);
+  std::erase_if(verbs, needs_clock);
+  return verbs;
+}
+
+HandleDraws::HandleDraws(const ScriptEntry& opener, const ApiMenu& menu, ShapeDraws& draws,
+                         ArgumentDraws& arguments, CallScript& script, std::uint32_t& handles)
+    : opener_(opener.invocation),
+      client_(opener.client),
+      menu_(menu),
+      draws_(draws),
+      arguments_(arguments),
+      script_(script),
+      handles_(handles) {
+  for (const ApiVerb verb : verbs_of(opener_, menu)) {
+    const ApiVerbRow& row = row_of(verb);
+    if (arguments.suit(verb))
+      lots_.insert(lots_.end(), row.weight * (row.opens_handle() ? 3 : 1), verb);
+  }
+}
+
+void HandleDraws::keep_to_windows() {
+  std::erase_if(lots_, [](ApiVerb verb) {
+    const ApiVerbRow& row = row_of(verb);
+    return row.reach == ApiReach::kStore && row.is_on_map() && !is_range(row.argument());
+  });
+}
+
+void HandleDraws::add(Invocation call) {
+  script_.push_back({.verb = Verb::kInvoke, .client = client_, .invocation = std::move(call)});
+}
+
+void HandleDraws::add_move(const Invocation& cursor) {
+  using enum ApiVerb;
+  static const std::vector kMoves{kSeek, kNext, kNext, kPrev, kPrev};
+  const ApiVerb verb = cursor.verb == kIterate             ? kNext
+                       : std::exchange(needs_seek_, false) ? kSeek
+                                                           : draws_.pick(kMoves);
+  add({verb, {}, arguments_.arguments_of(verb), Datum::of_number(cursor.handle)});
+}
+
+void HandleDraws::add_step() {
+  const ApiVerb verb = draws_.pick(lots_);
+  const ApiVerbRow& row = row_of(verb);
+  if (row.opens_handle() && !cursors_.empty()) return;
+  add({verb, {}, arguments_.arguments_of(verb), handle_, row.opens_handle() ? ++handles_ : 0});
+  if (row.opens_handle()) cursors_.push_back(script_.back().invocation);
+  // Where the store's cursors never meet a write, none promises to survive the delete of its row.
+  const bool may_lose_row = row.writes && !row.takes_key_and_value() &&
+                            menu_.contract.cursors == ContractTerms::Cursors::kSnapshot;
+  needs_seek_ = needs_seek_ || row.opens_handle() || may_lose_row;
+}
+
+void HandleDraws::add_read_of_store() {
+  Invocation read = draws_.pick(menu_.methods);
+  if (!row_of(read.verb).only_reads_map() || !arguments_.suit(read.verb)) {
+    read = *std::ranges::find(menu_.methods, ApiVerb::kGet, &Invocation::verb);
+  }
+  read.arguments = arguments_.arguments_of(read.verb);
+  add(std::move(read));
+}
+
+void HandleDraws::add_calls(std::uint32_t count) {
+  const std::vector<Datum>& rejected = menu_.pools.rejected_puts;
+  const std::uint32_t rarity = std::max(2 * count, 7U);
+  for (; count > 0; --count) {
+    if (!opens_table(opener_.verb)) add_move(opener_);
+    if (lots_.empty()) continue;
+    add_step();
+    for (std::uint32_t moves = cursors_.empty() ? 0 : draws_.between(1, 3); moves > 0; --moves)
+      add_move(cursors_.back());
+    if (opener_.verb != ApiVerb::kBegin) continue;
+    if (!rejected.empty() && draws_.one_in(rarity))
+      add({ApiVerb::kPut, {}, draws_.pick(rejected), handle_});
+    if (menu_.contract.is_isolated && draws_.one_in(rarity / 2)) add_read_of_store();
+  }
+  for (const Invocation& cursor : std::exchange(cursors_, {}))
+    add({.verb = ApiVerb::kClose, .on = Datum::of_number(cursor.handle)});
+}
+
+void HandleDraws::add_transaction() {
+  // Enough for the dirty pages of a transaction to spill from a small cache.
+  constexpr std::size_t kLongTransactionMax = 300;
+  const std::size_t keys = arguments_.keys().size();
+  const bool has_room = script_.size() < kScriptEntriesMax / 2;
+  const bool is_long =
+      menu_.pools.has_long_lists && keys > kFewKeysMax && has_room && draws_.one_in(4);
+  if (is_long) keep_to_windows();
+  add_calls(draws_.below(1 + (is_long ? std::min(2 * keys, kLongTransactionMax) : 7)));
+  add({.verb = draws_.one_in(3) ? ApiVerb::kRollback : ApiVerb::kCommit, .on = handle_});
+}
+
+}  // namespace causalcheck
