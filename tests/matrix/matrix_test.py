@@ -3,7 +3,7 @@
 A row is a verb of the program's own table, a second way, a drawn option or a namespace. The stores beside this file make it wrong by
 sending its calls to an empty store. A column is HOST/FAULT, HOST/SCHEDULER, or HOST/LEVEL+CLAIM with either part optional. A cell has to
 break, unless not_breaking.txt says that it is refused or named as not tested. The control of a column has all rows, none of them wrong,
-and must not break.
+and has to hold. `Handles` does the same for the verbs of transactions and snapshots, and `Contract` for the fields of the contract.
 
 By default a sample runs that has every row and column. MATRIX_SEED draws another one. MATRIX_CELLS runs all cells that match a pattern
 like those of not_breaking.txt: '* * *', or 'has,scan folder/* node'.
@@ -31,11 +31,11 @@ ROWS = [*VERBS.split(), "option", "way", "namespace"]
 HOSTS = ("table", "concurrent", "connect", "shared", "folder", "cluster", "lock-step", "plain", "simulate", "network")
 SCHEDULERS = {"every-interleaving": "--every-interleaving --program=wr,r", "turns": "--env CAUSALCHECK_THREADS=turns"}
 LEVELS = ("eventual", "session", "causal", "linearizable")
+WITH_LEVELS = ("table", "connect", "network")
 # No stronger claim may lose a bug. Where reads may be stale, at least a write that does nothing has to be found.
 STRONG = ("table/+causal", "table/+linearizable", "table/+snapshot-isolation", "table/+serializable", "concurrent/+strict-serializable",
-          "connect/linearizable", "connect/eventual+linearizable")
-WEAK = ("table/eventual", "connect/eventual", "connect/session", "connect/causal", "connect/session+strict-serializable",
-        "network/causal")
+          "connect/eventual+linearizable", *(f"{host}/linearizable" for host in WITH_LEVELS))
+WEAK = ("connect/session+strict-serializable", *(f"{host}/{level}" for host in WITH_LEVELS for level in LEVELS[:-1]))
 WRITES = ("put", "delete", "remove", "take", "putIf", "putIfAbsent", "getOrPut", "increment", "append", "putExpiring", "expire", "putMany",
           "deleteMany", "batch", "transact", "clear", "deleteRange", "deletePrefix", "commit", "enqueue")
 COLUMNS = [*(f"{host}/none" for host in HOSTS), *FAULTS, *STRONG, *WEAK,
@@ -102,6 +102,8 @@ def chosen_cells(languages: tuple[str, ...] = (*PROGRAMS, *TOOLS), sampled: tupl
 
 
 class Matrix(ProgramTest):
+    rows = ROWS
+
     def setUp(self) -> None:
         super().setUp()
         self.needs(shutil.which("node"), "node")
@@ -162,9 +164,8 @@ class Matrix(ProgramTest):
         runs = 60 if "MATRIX_CELLS" in os.environ else 8
         for control in sorted({cell._replace(row="none") for cell in self.cells() if cell.expected() != "refused"}):
             with self.subTest(" ".join(control)):
-                outcome, said = self.outcome(control, ROWS, runs // 4 if control.column.startswith("cluster") else runs)
-                self.assertIn(outcome, ("holds", "unknown"), said)
-                self.assertNotIn("could not be checked", said)
+                outcome, said = self.outcome(control, self.rows, runs // 4 if control.column.startswith("cluster") else runs)
+                self.assertEqual(outcome, "holds", said)
 
     def test_the_list_excuses_no_silent_cell(self) -> None:
         self.assertLessEqual({line[3] for line in NOT_BREAKING}, {"breaks", "named", "refused"})
@@ -197,6 +198,36 @@ class AfterTheFault(Matrix):
                 command = self.command(cell._replace(row="none"), [cell.row], 60).removeprefix("causalcheck ")
                 verbs = self.result(command)["decided"]["after_faults"][cell.column.split("/")[1]]
                 self.assertIn({"way": "has", "option": "has", "namespace": "get"}.get(cell.row, cell.row), verbs)
+
+
+class Handles(Matrix):
+    """The harness draws and checks these calls alike for all languages."""
+
+    test_the_list_excuses_no_silent_cell = None
+    READS = ("get", "has", "getMany", "hasMany", "list", "scan", "count", "size", "keys", "values", "entries", "keysWith", "iterate", "cursor")
+    STEPS = [f"begin.{verb}" for verb in WRITES if verb not in ("putExpiring", "expire", "commit", "enqueue")]
+    VIEWS = [f"snapshot.{verb}" for verb in READS]
+    OF_HANDLES = [*STEPS, *(f"begin.{verb}" for verb in READS), *VIEWS]
+    rows = [*OF_HANDLES, "increment", "append", "scan"]
+
+    def cells(self) -> list[Cell]:
+        columns = {**dict.fromkeys(("table/none", "table/heavy", "folder/power-loss", "connect/linearizable"), self.OF_HANDLES),
+                   "connect/causal": self.STEPS, "network/heavy": self.VIEWS}
+        cells = [Cell(row, column, "node") for column, rows in columns.items() for row in rows]
+        pattern = os.environ.get("MATRIX_CELLS")
+        return [cell for cell in cells if cell.matches(pattern.split())] if pattern else cells[int(os.environ.get("MATRIX_SEED", "1")) % 13::13]
+
+
+class Contract(ProgramTest):
+    def test_each_field_has_a_bug_that_breaks_and_a_control_that_holds(self) -> None:
+        self.needs(shutil.which("node"), "node")
+        fields = self.sh(f"node {HERE}/contract.js").split()
+        known = re.findall(r'\{"(\w+)",\s+(?:true|false)', (SOURCE / "harness/workload/table/offer.cc").read_text())
+        self.assertCountEqual([*fields, "untested"], known)
+        for field, (bug, runs, code) in itertools.product(fields, [("", 4, 0), ("bug", 2000, 1)]):
+            with self.subTest(f"{field} {bug}"):
+                faults = "--faults crash" if field == "durability" else ""
+                self.sh(f"causalcheck fuzz 'exec:node {HERE}/contract.js {field} {bug}' --jobs 1 --out '' --seed 1 --runs {runs} {faults} {FIND_ONLY}", code)
 
 
 class GoAndRust(Matrix):

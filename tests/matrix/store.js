@@ -119,6 +119,15 @@ function transactionOn(get, batch) {
           commit: end(wrong !== 'commit'), rollback: end(wrong === 'rollback')};
 }
 
+/** A transaction or snapshot that works on a copy, and has the verbs of rows such as `begin.clear`. */
+function handleOn(state, opener, save) {
+  const copy = {...newState(), spaces: new Map([['', new Map(state.spaces.get(''))]])};
+  const names = rows.filter((row) => row.startsWith(`${opener}.`)).map((row) => row.split('.')[1]);
+  const verbs = Object.fromEntries(['get', ...(opener === 'begin' ? ['put'] : []), ...names].map(
+    (name) => [name, (...given) => verbsOf(`${opener}.${name}` === wrong ? newState() : copy)[name](...given)]));
+  return opener === 'begin' ? {...verbs, commit: () => (state.spaces.set('', copy.spaces.get('')), save()), rollback() {}} : verbs;
+}
+
 function make(environment) {
   const state = newState(), known = verbsOf(newState());
   const persistent = host === 'folder' || rows.includes('reopen');
@@ -139,6 +148,9 @@ function make(environment) {
     operation: () => ({operations: {exchange: {args: ['key', 'value'], run: method('operation'),
                                                model: (map, key, value) => [map.get(key) ?? null, map.set(key, value)][0]}}}),
   };
+  for (const [row, opener] of rows.map((one) => [one, one.split('.')[0]])) {
+    if (row !== opener) special[row] = () => ({[opener]: () => handleOn(state, opener, save)});
+  }
   const verbs = Object.assign({}, ...rows.map((row) => (special[row] ? special[row]() : {[row]: method(row)})));
   return {...verbs, ...(host === 'connect' && {connect: () => verbs}),
           contract: {...(consistency && {consistency}), persistent, duplicates: false, watch: ['complete'], ...(!verbs.enqueue && {lag_ms: 20})}};

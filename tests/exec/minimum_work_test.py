@@ -1,0 +1,47 @@
+"""What a campaign has to do before it holds, and what it need not."""
+
+import shutil
+
+from tests.program import FIND_ONLY, SOURCE, ProgramTest
+
+STORE = f"""const is = (word) => process.argv.includes(word), shared = new Map([['customer', 'precious']]);
+require('{SOURCE}/libraries/node/api').serve(({{draw}}) => {{
+  const map = is('shared') ? shared : new Map();
+  let puts = 0;
+  draw('pages', [1, 2, 3]);
+  return {{
+    put(key, value) {{
+      if (++puts > 600 && is('says-full')) throw Object.assign(new Error('the table is full'), is('code') && {{code: 'ERR_TABLE_FULL'}});
+      map.set(key, value);
+    }},
+    get: (key) => map.get(key), delete: (key) => map.delete(key), size: () => map.size,
+    has: (key) => (is('truthy') ? Boolean(map.get(key)) : map.has(is('splits') ? key.split('%').at(-1) : key)),
+    contract: {{evicts: false, sorted: true}},
+  }};
+}}, {{disposable: !is('shared'), strict: true}});
+"""
+
+
+class MinimumOfWork(ProgramTest):
+    def fuzz(self, words, flags, code=0):
+        self.needs(shutil.which("node"), "node")
+        self.write("store.js", STORE)
+        return self.sh(f"causalcheck fuzz 'exec:node store.js {words}' --jobs 1 --seed 1 {flags} {FIND_ONLY}", code)
+
+    def test_every_read_meets_every_key_and_value_before_the_first_run(self):
+        for bug in "truthy", "splits":
+            self.assertIn("model breaks: has(", self.fuzz(bug, "--runs 1", 1))
+
+    def test_one_seed_need_not_reach_every_option_and_fault(self):
+        self.assertRegex(self.fuzz("", "--faults light"), "not tested .*pages=")
+
+    def test_a_budget_that_may_go_on_reaches_the_minimum(self):
+        self.assertNotIn("minimum", self.fuzz("", "--time 1ms --max-time 10m"))
+        self.assertIn("the usual minimum of 30 runs", self.fuzz("", "--runs 5"))
+
+    def test_a_shared_store_passes_a_strict_test(self):
+        self.assertRegex(self.fuzz("shared", "--runs 30"), "not tested +size")
+
+    def test_only_a_code_says_that_a_store_is_full(self):
+        self.assertIn("the table is full", self.fuzz("says-full", "--runs 40", 1))
+        self.assertRegex(self.fuzz("says-full code", "--runs 40"), "not tested +a larger store")
