@@ -17,6 +17,7 @@
 #include "harness/campaign/subject.h"
 #include "harness/report/summary/step_text.h"
 #include "harness/run/inconclusive.h"
+#include "harness/support/text/words.h"
 #include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
