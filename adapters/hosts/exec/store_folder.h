@@ -1,6 +1,6 @@
 #pragma once
 
-#include "adapters/hosts/exec/child.h"
+#include "adapters/hosts/exec/exec_channel.h"
 
 namespace causalcheck {
 
