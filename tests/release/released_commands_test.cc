@@ -30,6 +30,7 @@ const std::string kSecondRelease = kFirstRelease + "/e0d7f7b";
 const std::string kThirdRelease = kFirstRelease + "/023a68c";
 const std::string kFourthRelease = kFirstRelease + "/89bfd5b0";
 const std::string kFifthRelease = kFirstRelease + "/ff7145bf";
+const std::string kSixthRelease = kFirstRelease + "/e4c68c1a";
 // `simulate` in Node.js needs a package from here, which scripts/setup installs.
 const std::string kNodeModules = CAUSALCHECK_SOURCE_DIR "/tests/simulation/node_modules";
 
@@ -223,6 +224,7 @@ INSTANTIATE_TEST_SUITE_P(Second, Released, sections_of(kSecondRelease), section_
 INSTANTIATE_TEST_SUITE_P(Third, Released, sections_of(kThirdRelease), section_name);
 INSTANTIATE_TEST_SUITE_P(Fourth, Released, sections_of(kFourthRelease), section_name);
 INSTANTIATE_TEST_SUITE_P(Fifth, Released, sections_of(kFifthRelease), section_name);
+INSTANTIATE_TEST_SUITE_P(Sixth, Released, sections_of(kSixthRelease), section_name);
 
 class ReleasedBackends : public testing::TestWithParam<std::string> {};
 INSTANTIATE_TEST_SUITE_P(Each, ReleasedBackends,

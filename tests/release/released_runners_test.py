@@ -1,4 +1,4 @@
-"""The tests and kept failures of fixtures/release/ff7145bf, in each runner, on the released and on the current library."""
+"""The tests and kept failures in fixtures/release/*/project, in each runner, on the released and on the current library."""
 
 import os
 import shutil
@@ -7,27 +7,27 @@ from tests.compiled import ENV
 from tests.program import SOURCE, ProgramTest
 from tests.runners.journey import RUNNER_MODULES
 
-RELEASE = SOURCE / "fixtures/release/ff7145bf"
-
 
 class Runners(ProgramTest):
-    def expect_guarded(self, command: str, failure_code: int = 1, libraries: tuple = (RELEASE / "library", SOURCE / "libraries")) -> None:
+    release, failure, cpp_test = SOURCE / "fixtures/release/ff7145bf", "size() returned 0", "Rows.Hold"
+
+    def expect_guarded(self, command: str, failure_code: int = 1, libraries: tuple = ()) -> None:
         home = self.folder
         self.env |= ENV | {"NO_COLOR": "1", "PYTHONPATH": "../library/python", "CAUSALCHECK_SEED": "1", "CAUSALCHECK_RUNS": "30"}
-        for library in libraries:
+        for library in libraries or (self.release / "library", SOURCE / "libraries"):
             with self.subTest(library.name):
-                self.folder = shutil.copytree(RELEASE / "project", home / library.name / "project", copy_function=shutil.copy)
+                self.folder = shutil.copytree(self.release / "project", home / library.name / "project", copy_function=shutil.copy)
                 shutil.copytree(library, self.folder.parent / "library", copy_function=shutil.copy)
                 self.sh(f"mkdir node_modules; cp -r ../library/node node_modules/causalcheck; ln -s '{RUNNER_MODULES}'/{{.bin,vitest}} node_modules")
                 said = self.sh(command, failure_code, BUG="1")
-                self.assertIn("size() returned 0", said)
+                self.assertIn(self.failure, said)
                 self.assertIn("CAUSALCHECK_REPLAY=causalcheck-corpus/", said)
                 said = self.sh(command)
                 self.assertIn("passes now: causalcheck-corpus/", said)
                 self.assertNotIn("belong to no test", said)
 
     def test_googletest(self) -> None:
-        self.expect_guarded(os.environ["NAMED_STORE"], libraries=(SOURCE / "libraries",))
+        self.expect_guarded(f"{os.environ['NAMED_STORE']} --gtest_filter={self.cpp_test}", libraries=(SOURCE / "libraries",))
 
     def test_node(self) -> None:
         self.needs(shutil.which("node"), "node")
@@ -48,3 +48,7 @@ class Runners(ProgramTest):
     def test_cargo(self) -> None:
         self.needs(shutil.which("cargo"), "cargo")
         self.expect_guarded("cargo test --offline -- --nocapture", 101)
+
+
+class StrictNodes(Runners):
+    release, failure, cpp_test = SOURCE / "fixtures/release/e4c68c1a", "happened before it", "Replicas.Hold"
