@@ -15,18 +15,20 @@ option(CAUSALCHECK_STRICT_FILES "Refuse source files that no target names" ON)
 set(CAUSALCHECK_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize takes them: address,undefined or thread")
 set(CAUSALCHECK_PROFILE "" CACHE STRING "For scripts/profile, with g++: generate or use")
 
+if(CAUSALCHECK_ADAPTERS AND NOT CMAKE_SYSTEM_NAME STREQUAL Linux)
+  message(FATAL_ERROR "CausalCheck runs only on Linux. See docs/reference/install.md.")
+endif()
+
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
 include(GNUInstallDirs)
 include(CausalcheckTargets)
 
-# In the project of somebody else: quickly, and of checker and harness only what that project links.
-if(NOT PROJECT_IS_TOP_LEVEL)
-  if(NOT DEFINED CMAKE_UNITY_BUILD)
-    set(CMAKE_UNITY_BUILD ON)
-  endif()
-  if(NOT CAUSALCHECK_ADAPTERS AND NOT CAUSALCHECK_INSTALL)
-    set_property(DIRECTORY PROPERTY EXCLUDE_FROM_ALL ON)
-  endif()
+if(NOT DEFINED CMAKE_UNITY_BUILD)
+  set(CMAKE_UNITY_BUILD ON)
+endif()
+# Another project builds only the libraries that it links.
+if(NOT PROJECT_IS_TOP_LEVEL AND NOT CAUSALCHECK_ADAPTERS AND NOT CAUSALCHECK_INSTALL)
+  set_property(DIRECTORY PROPERTY EXCLUDE_FROM_ALL ON)
 endif()
 
 if(POLICY CMP0167)
