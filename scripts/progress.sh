@@ -8,14 +8,25 @@ start_log() {
   : >"$progress_log"
 }
 
-# Reads the output of scripts/setup or scripts/build. A terminal gets one line that counts Ninja's steps, and a file
+# work_of LINE: estimates the cost of a step of Ninja, in bytes of source. Units differ a hundredfold, and the largest come first.
+work_of() {
+  local object=${1#*Building CXX object } sources=() cost_of_headers=20000
+  [ "$object" != "$1" ] || { echo 0 && return; }
+  local unit=build/release/${object%.o}
+  [ ! -f "$unit" ] || mapfile -t sources < <(sed -n 's/^#include "\(.*\)"$/\1/p' "$unit")
+  echo $((cost_of_headers + $(cat /dev/null "${sources[@]}" | wc -c)))
+}
+
+# Reads the output of scripts/setup or scripts/build. A terminal gets one line with the share of `all_work` that is done, and a file
 # a line every half minute. A build that ends within five seconds shows none.
 show_progress() {
-  local line due=$((SECONDS + 5)) pause=30 end='\n' is_shown=false
+  local line due=$((SECONDS + 5)) pause=30 end='\n' is_shown=false work=0
   [ ! -t 1 ] || pause=0 end='\r'
   while IFS= read -r line; do
-    if [[ $line =~ ^\[([0-9]+)/([0-9]+)\] ]] && [ $SECONDS -ge $due ]; then
-      printf 'Compiling: step %d of %d after %d:%02d  %b' "${BASH_REMATCH[@]:1}" $((SECONDS / 60)) $((SECONDS % 60)) "$end"
+    if [[ $line =~ ^\[[0-9]+/[0-9]+\] ]]; then
+      work=$((work + $(work_of "$line")))
+      [ $SECONDS -ge $due ] || continue
+      printf 'Compiling: %d%% after %d:%02d  %b' $((100 * work / (${all_work:-0} + 1))) $((SECONDS / 60)) $((SECONDS % 60)) "$end"
       due=$((SECONDS + pause)) is_shown=true
     elif [[ $line =~ ^(Installing(:\ |\ with\ npm|\ from\ conda)|Configuring\ build/) ]]; then
       echo "$line"
@@ -33,4 +44,11 @@ with_progress() {
     echo "Failed: $*. Its whole output is in $progress_log." >&2
   fi
   return $status
+}
+
+# build_with_progress TARGET...: of the preset `release`, which has to be configured.
+build_with_progress() {
+  local line all_work=0
+  while IFS= read -r line; do all_work=$((all_work + $(work_of "$line"))); done < <(ninja -C build/release -n "$@" 2>&1)
+  with_progress scripts/build release "$@"
 }

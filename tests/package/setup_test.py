@@ -1,5 +1,6 @@
 """scripts/setup and scripts/build where there is no apt or no root. Stand-ins replace every tool that installs or builds."""
 
+import os
 import shutil
 
 from tests.program import SOURCE, ProgramTest
@@ -37,6 +38,24 @@ class Setup(ProgramTest):
         for name in "g++", "cmake", "ninja":
             self.stand_in(name)
         self.sh("scripts/setup")  # the system's own packages may do
+
+    def test_another_system_is_refused_at_once(self) -> None:
+        for script in "fuzz", "test", "setup", "build release":
+            said = self.sh(f"scripts/{script}", 3, OSTYPE="darwin24")
+            self.assertIn("runs only on Linux", said)
+            self.assertNotIn(HINT, said)
+        self.assertFalse((self.folder / "build").exists())
+
+    def test_progress_follows_the_size_of_the_units(self) -> None:
+        (self.folder / "build/release").mkdir(parents=True)
+        self.write("large.cc", " " * 160_000)
+        self.write("build/release/unit.cxx", '#include "large.cc"\n')
+        self.stand_in("ninja", "echo '[1/2] Building CXX object unit.cxx.o'; echo '[2/2] Building CXX object small.cc.o'")
+        self.write("scripts/build", "ninja")
+        # Each line that is read seems to take a minute.
+        said = self.sh('read() { SECONDS=$((SECONDS + 60)); builtin read "$@"; }; . scripts/progress.sh; start_log log; build_with_progress',
+                       PATH=f"{self.env['PATH']}:{os.environ['PATH']}")
+        self.assertRegex(said, r"Compiling: 89% .*\nCompiling: 99% ")
 
     def test_without_root(self) -> None:
         self.as_user_of_debian()
