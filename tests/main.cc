@@ -12,17 +12,19 @@
 
 namespace {
 
-/// scripts/test sets CAUSALCHECK_CASES to globs with colons between them. A leading minus chooses
-/// the cases that match none.
+/// scripts/test sets CAUSALCHECK_CASES to globs with colons between them. One with `!` is an
+/// exception to those before it. A leading minus chooses all other cases.
 bool is_chosen(const std::string& name) {
   const char* const given = std::getenv("CAUSALCHECK_CASES");
   if (given == nullptr || *given == '\0') return true;
   const bool excludes = *given == '-';
   std::istringstream patterns(excludes ? given + 1 : given);
+  bool matches = false;
   for (std::string pattern; std::getline(patterns, pattern, ':');) {
-    if (::fnmatch(pattern.c_str(), name.c_str(), 0) == 0) return !excludes;
+    const bool is_exception = pattern.starts_with('!');
+    if (::fnmatch(&pattern[is_exception ? 1 : 0], name.c_str(), 0) == 0) matches = !is_exception;
   }
-  return excludes;
+  return matches != excludes;
 }
 
 /// The chosen tests whose source file is called `file`, as GoogleTest's filter names them.

@@ -26,8 +26,11 @@ def free_port() -> int:
 
 
 def is_chosen(case: str, patterns: str) -> bool:
-    """`patterns` are globs with colons between them. A leading minus chooses the cases that match none."""
-    matches = any(fnmatch.fnmatchcase(case, pattern) for pattern in patterns.removeprefix("-").split(":"))
+    """`patterns` are globs with colons between them. One with `!` is an exception to those before it. A leading minus chooses all other cases."""
+    matches = False
+    for pattern in patterns.removeprefix("-").split(":"):
+        if fnmatch.fnmatchcase(case, pattern.removeprefix("!")):
+            matches = not pattern.startswith("!")
     return not patterns or matches != patterns.startswith("-")
 
 
