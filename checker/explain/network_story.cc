@@ -55,7 +55,8 @@ void name_failed_code(const History& history, std::vector<ShownCall>& calls) {
         call->reply.fatal == FatalEnd::kNone)
       continue;
     line.text = call->reply.fatal == FatalEnd::kHang ? "the code of a node never returns"
-                                                     : "the code of a node ends the process";
+                : failure_in(history) != nullptr     ? "the code of a node ends the process"
+                                                     : "the nodes cannot go on";
   }
 }
 

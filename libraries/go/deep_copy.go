@@ -12,165 +12,244 @@ import (
 
 // deepCopy takes and returns a pointer. Pointers and maps that are shared within the value stay shared, so it may have cycles.
 func deepCopy(pointer any) (any, error) {
+	c := lockCopier()
+	defer c.lock.Unlock()
 	value := reflect.ValueOf(pointer)
-	if plan := planFor(value.Type().Elem()); plan.isPlain {
-		copied := reflect.New(value.Type().Elem())
-		copied.Elem().Set(value.Elem())
-		return copied.Interface(), nil
-	}
-	c := copier{copies: map[reference]reflect.Value{}}
-	return c.copyPointer(value).Interface(), c.err
+	plan := c.planFor(value.Type().Elem())
+	copied := c.copyPointer(plan, value.UnsafePointer())
+	return reflect.NewAt(plan.of, copied).Interface(), c.err
+}
+
+// deepen turns a shallow copy, to which nothing else points, into a deep one. It takes and returns a pointer.
+func deepen(pointer any) (any, error) {
+	c := lockCopier()
+	defer c.lock.Unlock()
+	c.detach(c.planFor(reflect.TypeOf(pointer).Elem()), reflect.ValueOf(pointer).UnsafePointer())
+	return pointer, c.err
 }
 
 // copyPlan says what a shallow copy of a type still needs.
 type copyPlan struct {
-	isPlain bool  // nothing
-	isReset bool  // to be set to zero
-	fields  []int // of a struct: those that are not plain
+	of       reflect.Type
+	kind     reflect.Kind
+	size     uintptr
+	isPlain  bool        // nothing
+	isNumber bool        // nothing, and it holds no address
+	isReset  bool        // to be set to zero
+	fields   []fieldPlan // of a struct: those that are not plain
+	elem     *copyPlan   // found at its first use, since a type may refer to itself
+}
+
+type fieldPlan struct {
+	offset uintptr
+	*copyPlan
 }
 
 var (
-	copyPlans sync.Map // by type
-
 	errorType = reflect.TypeOf((*error)(nil)).Elem()
 	// These are compared by their addresses, and never change.
 	sharedTypes = map[reflect.Type]bool{reflect.TypeOf(time.UTC): true, reflect.TypeOf(errorType): true}
 	resetTypes  = map[string]bool{"sync.Mutex": true, "sync.RWMutex": true, "google.golang.org/protobuf/internal/impl.MessageState": true}
 )
 
-func planFor(t reflect.Type) *copyPlan {
-	if known, ok := copyPlans.Load(t); ok {
-		return known.(*copyPlan)
+// A search in so many references is faster than a map.
+const maxListedCopies = 48
+
+type reference struct {
+	address unsafe.Pointer
+	target  *copyPlan
+}
+
+type knownCopy struct {
+	reference
+	copied unsafe.Pointer
+}
+
+type copier struct {
+	lock  sync.Mutex
+	plans map[reflect.Type]*copyPlan
+
+	// The pointers and maps of the current value.
+	first []knownCopy
+	later map[reference]unsafe.Pointer
+	err   error
+}
+
+var theCopier = copier{plans: map[reflect.Type]*copyPlan{}}
+
+func lockCopier() *copier {
+	c := &theCopier
+	c.lock.Lock()
+	c.first, c.later, c.err = c.first[:0], nil, nil
+	return c
+}
+
+func (c *copier) planFor(t reflect.Type) *copyPlan {
+	if known := c.plans[t]; known != nil {
+		return known
 	}
-	plan := &copyPlan{}
-	switch t.Kind() {
+	plan := &copyPlan{of: t, kind: t.Kind(), size: t.Size()}
+	switch plan.kind {
 	case reflect.Struct:
 		for i := 0; i < t.NumField(); i++ {
-			if !planFor(t.Field(i).Type).isPlain {
-				plan.fields = append(plan.fields, i)
+			if field := c.planFor(t.Field(i).Type); !field.isPlain {
+				plan.fields = append(plan.fields, fieldPlan{t.Field(i).Offset, field})
 			}
 		}
 		plan.isReset = resetTypes[t.PkgPath()+"."+t.Name()]
 		plan.isPlain = plan.fields == nil && !plan.isReset
 	case reflect.Array:
-		plan.isPlain = t.Len() == 0 || planFor(t.Elem()).isPlain
+		plan.isPlain = t.Len() == 0 || c.elemOf(plan).isPlain
 	case reflect.Pointer:
 		plan.isPlain = sharedTypes[t]
 	case reflect.Slice, reflect.Map, reflect.Interface, reflect.Chan, reflect.Func, reflect.UnsafePointer:
 	default:
-		plan.isPlain = true
+		plan.isPlain, plan.isNumber = true, plan.kind != reflect.String
 	}
-	copyPlans.Store(t, plan)
+	c.plans[t] = plan
 	return plan
 }
 
-type reference struct {
-	address unsafe.Pointer
-	target  reflect.Type
+func (c *copier) elemOf(plan *copyPlan) *copyPlan {
+	if plan.elem == nil {
+		plan.elem = c.planFor(plan.of.Elem())
+	}
+	return plan.elem
 }
 
-type copier struct {
-	copies map[reference]reflect.Value // pointers and maps
-	err    error
-}
+func (p *copyPlan) valueAt(at unsafe.Pointer) reflect.Value { return reflect.NewAt(p.of, at).Elem() }
 
-// detach replaces the references in a settable value with references to copies.
-func (c *copier) detach(v reflect.Value) {
-	plan := planFor(v.Type())
-	switch kind := v.Kind(); {
+// detach replaces the references in the value at an address with references to copies.
+func (c *copier) detach(plan *copyPlan, at unsafe.Pointer) {
+	switch kind := plan.kind; {
 	case plan.isPlain:
 	case plan.isReset:
-		v.Set(reflect.Zero(v.Type()))
+		plan.valueAt(at).Set(reflect.Zero(plan.of))
 	case kind == reflect.Struct:
-		for _, i := range plan.fields {
-			c.detach(fieldOf(v, i))
+		for _, field := range plan.fields {
+			c.detach(field.copyPlan, unsafe.Add(at, field.offset))
 		}
 	case kind == reflect.Array:
-		c.detachElements(v)
-	case v.IsNil():
+		c.detachElements(plan.elem, at, plan.of.Len())
+	case *(*unsafe.Pointer)(at) == nil: // every other kind begins with an address
 	case kind == reflect.Pointer:
-		v.Set(c.copyPointer(v))
+		*(*unsafe.Pointer)(at) = c.copyPointer(c.elemOf(plan), *(*unsafe.Pointer)(at))
 	case kind == reflect.Map:
-		v.Set(c.copyMap(v))
+		*(*unsafe.Pointer)(at) = c.copyMap(plan, plan.valueAt(at))
 	case kind == reflect.Slice:
-		copied := reflect.MakeSlice(v.Type(), v.Len(), v.Len())
-		reflect.Copy(copied, v)
-		c.detachElements(copied)
-		v.Set(copied)
+		c.detachSlice(plan, at)
 	case kind == reflect.Interface:
-		if v.Type() != errorType && v.Elem().Type() != plainErrorType { // errors.Is compares addresses
-			v.Set(c.copyValue(v.Elem()))
-		}
+		c.detachInterface(plan.valueAt(at))
 	case c.err == nil:
-		c.err = fmt.Errorf("has a %v, which cannot be copied; use plain data", v.Type())
+		c.err = fmt.Errorf("has a %v, which cannot be copied; use plain data", plan.of)
 	}
+}
+
+func (c *copier) detachElements(elem *copyPlan, first unsafe.Pointer, count int) {
+	for i := 0; i < count && !elem.isPlain; i++ {
+		c.detach(elem, unsafe.Add(first, uintptr(i)*elem.size))
+	}
+}
+
+type sliceHeader struct {
+	first            unsafe.Pointer
+	length, capacity int
+}
+
+func (c *copier) detachSlice(plan *copyPlan, at unsafe.Pointer) {
+	slice, elem := (*sliceHeader)(at), c.elemOf(plan)
+	switch slice.capacity = slice.length; {
+	case slice.length == 0:
+	case elem.isNumber:
+		slice.first = copyOfNumbers(slice.first, uintptr(slice.length)*elem.size)
+	default:
+		copied := reflect.MakeSlice(plan.of, slice.length, slice.length)
+		reflect.Copy(copied, plan.valueAt(at))
+		slice.first = copied.UnsafePointer()
+		c.detachElements(elem, slice.first, slice.length)
+	}
+}
+
+func copyOfNumbers(old unsafe.Pointer, size uintptr) unsafe.Pointer {
+	copied := unsafe.Pointer(&make([]uint64, (size+7)/8)[0]) // aligned for any number
+	copy(unsafe.Slice((*byte)(copied), size), unsafe.Slice((*byte)(old), size))
+	return copied
 }
 
 var plainErrorType = reflect.TypeOf(ErrRejected)
 
-func (c *copier) detachElements(list reflect.Value) {
-	if !planFor(list.Type().Elem()).isPlain {
-		for i := 0; i < list.Len(); i++ {
-			c.detach(list.Index(i))
+func (c *copier) detachInterface(v reflect.Value) {
+	plan := c.planFor(v.Elem().Type())
+	if plan.isPlain || v.Type() == errorType || plan.of == plainErrorType { // errors.Is compares addresses
+		return
+	}
+	copied := reflect.New(plan.of)
+	copied.Elem().Set(v.Elem())
+	c.detach(plan, copied.UnsafePointer())
+	v.Set(copied.Elem())
+}
+
+func (c *copier) copyPointer(target *copyPlan, old unsafe.Pointer) unsafe.Pointer {
+	copied := c.recall(reference{old, target})
+	if copied != nil {
+		return copied
+	}
+	if target.isNumber {
+		copied = copyOfNumbers(old, target.size)
+	} else {
+		value := reflect.New(target.of)
+		value.Elem().Set(target.valueAt(old))
+		copied = value.UnsafePointer()
+	}
+	c.remember(reference{old, target}, copied)
+	c.detach(target, copied)
+	return copied
+}
+
+func (c *copier) recall(old reference) unsafe.Pointer {
+	if c.later != nil {
+		return c.later[old]
+	}
+	for i := len(c.first) - 1; i >= 0; i-- {
+		if c.first[i].reference == old {
+			return c.first[i].copied
 		}
 	}
-}
-
-func (c *copier) copyValue(v reflect.Value) reflect.Value {
-	if planFor(v.Type()).isPlain {
-		return v
-	}
-	copied := reflect.New(v.Type()).Elem()
-	copied.Set(v)
-	c.detach(copied)
-	return copied
-}
-
-func (c *copier) copyPointer(pointer reflect.Value) reflect.Value {
-	old := pointer.Elem()
-	if known, ok := c.copies[reference{pointer.UnsafePointer(), old.Type()}]; ok {
-		return known
-	}
-	copied := reflect.New(old.Type())
-	copied.Elem().Set(old)
-	c.remember(old, copied.Elem())
-	c.detach(copied.Elem())
-	return copied
+	return nil
 }
 
 // remember also notes the structs within a struct, because a type such as list.List points to one of its own fields.
-func (c *copier) remember(old, copied reflect.Value) {
-	c.copies[reference{old.Addr().UnsafePointer(), old.Type()}] = copied.Addr()
-	for _, i := range planFor(old.Type()).fields {
-		if old.Field(i).Kind() == reflect.Struct {
-			c.remember(old.Field(i), fieldOf(copied, i))
+func (c *copier) remember(old reference, copied unsafe.Pointer) {
+	if c.later != nil {
+		c.later[old] = copied
+	} else if c.first = append(c.first, knownCopy{old, copied}); len(c.first) > maxListedCopies {
+		c.later = make(map[reference]unsafe.Pointer, 2*maxListedCopies)
+		for _, known := range c.first {
+			c.later[known.reference] = known.copied
+		}
+	}
+	for _, field := range old.target.fields {
+		if field.kind == reflect.Struct {
+			c.remember(reference{unsafe.Add(old.address, field.offset), field.copyPlan}, unsafe.Add(copied, field.offset))
 		}
 	}
 }
 
-func (c *copier) copyMap(old reflect.Value) reflect.Value {
-	original := reference{old.UnsafePointer(), old.Type()}
-	if known, ok := c.copies[original]; ok {
+func (c *copier) copyMap(plan *copyPlan, old reflect.Value) unsafe.Pointer {
+	original := reference{old.UnsafePointer(), plan}
+	if known := c.recall(original); known != nil {
 		return known
 	}
-	copied := reflect.MakeMapWithSize(old.Type(), old.Len())
-	c.copies[original] = copied
-	key, value := reflect.New(old.Type().Key()).Elem(), reflect.New(old.Type().Elem()).Elem()
+	copied := reflect.MakeMapWithSize(plan.of, old.Len())
+	c.remember(original, copied.UnsafePointer())
+	keys, values := c.planFor(plan.of.Key()), c.elemOf(plan)
+	key, value := reflect.New(keys.of), reflect.New(values.of)
 	for entries := old.MapRange(); entries.Next(); {
-		key.SetIterKey(entries)
-		value.SetIterValue(entries)
-		c.detach(key)
-		c.detach(value)
-		copied.SetMapIndex(key, value)
+		key.Elem().SetIterKey(entries)
+		value.Elem().SetIterValue(entries)
+		c.detach(keys, key.UnsafePointer())
+		c.detach(values, value.UnsafePointer())
+		copied.SetMapIndex(key.Elem(), value.Elem())
 	}
-	return copied
-}
-
-// fieldOf returns a field of an addressable struct in a form that can be read and set, even if it is unexported.
-func fieldOf(owner reflect.Value, i int) reflect.Value {
-	field := owner.Field(i)
-	if field.CanSet() {
-		return field
-	}
-	return reflect.NewAt(field.Type(), unsafe.Pointer(field.UnsafeAddr())).Elem()
+	return copied.UnsafePointer()
 }

@@ -60,6 +60,28 @@ func TestACopyKeepsCyclesAndUnlocksMutexes(t *testing.T) {
 	}
 }
 
+func TestSharedPointersStaySharedInALargeCopy(t *testing.T) {
+	var original []*int
+	for i := 0; i < 2*maxListedCopies; i++ {
+		original = append(original, Int(i))
+	}
+	original = append(original, original...)
+	copied := *copyOf(t, &original)
+	for i, pointer := range copied[:2*maxListedCopies] {
+		if *pointer != i || pointer == original[i] || pointer != copied[i+2*maxListedCopies] {
+			t.Fatal(i)
+		}
+	}
+}
+
+func TestACopyOfAnEmptySliceSharesNoCapacity(t *testing.T) {
+	numbers := []int16{1, 2, 3}
+	copied := *copyOf(t, &[][]int16{numbers[:0], numbers})
+	if grown := append(copied[0], 9); copied[0] == nil || grown[0] == numbers[0] || !reflect.DeepEqual(copied[1], numbers) {
+		t.Error(copied, numbers)
+	}
+}
+
 func TestAChannelCannotBeCopied(t *testing.T) {
 	if _, err := deepCopy(&[]any{make(chan int)}); err == nil || !strings.Contains(err.Error(), "chan int") {
 		t.Error(err)

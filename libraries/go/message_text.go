@@ -8,6 +8,7 @@ import (
 	"sort"
 	"strconv"
 	"strings"
+	"unsafe"
 )
 
 const (
@@ -97,4 +98,13 @@ func itemsText(items []string) string {
 		items = append(items[:maxTextItems], "...")
 	}
 	return strings.Join(items, ", ")
+}
+
+// fieldOf returns a field of an addressable struct in a form that can be read and set, even if it is unexported.
+func fieldOf(owner reflect.Value, i int) reflect.Value {
+	field := owner.Field(i)
+	if field.CanSet() {
+		return field
+	}
+	return reflect.NewAt(field.Type(), unsafe.Pointer(field.UnsafeAddr())).Elem()
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -20,12 +21,14 @@ type network struct {
 	links     [][]link
 	queue     eventQueue
 
-	clock, tick int64
-	until       condition
-	depth       int // of the message that is being received
-	traced      int // sends
-	burstAt     int64
-	burst       int // the deep sends at that time
+	clock, tick  int64
+	until        condition
+	depth        int // of the message that is being received
+	traced       int // sends
+	burstAt      int64
+	burst        int // the deep sends at that time
+	sendsByDepth []int
+	isLate       atomic.Bool // the request's deadline is near
 
 	calls    []*networkCall
 	finished []*networkCall // in the current event
@@ -33,6 +36,7 @@ type network struct {
 	tokens   registry[string, string]
 
 	failure   error
+	lost      string // why the run cannot be simulated any further
 	isClosing bool
 	told      networkResponse
 }
@@ -83,6 +87,9 @@ func startNetwork(env *Env, test supervisor, inBubble bool) (*network, error) {
 			}
 		}
 	})
+	if n.lost != "" && n.nodes[0].life.store == nil {
+		return nil, misuse(n.lost)
+	}
 	if n.failure != nil {
 		return nil, firstError(n.failure, n.close())
 	}
@@ -124,6 +131,17 @@ func (n *network) close() error {
 	}
 }
 
+// answer returns the fields of the response to a request.
+func (n *network) answer(steps []any, deadline time.Duration) object {
+	n.isLate.Store(false)
+	defer time.AfterFunc(deadline/5*4, func() { n.isLate.Store(deadline > 0) }).Stop()
+	told := n.perform(steps)
+	if n.lost != "" && n.failure == nil { // a panic may have left a mutex locked
+		return object{"outcome": "info", "text": n.lost}
+	}
+	return object{"api": told}
+}
+
 func (n *network) perform(steps []any) networkResponse {
 	n.inLoop(func() {
 		for _, step := range steps {
@@ -141,7 +159,7 @@ func (n *network) perform(steps []any) networkResponse {
 	return told
 }
 
-func (n *network) isOver() bool { return n.failure != nil || n.told.Storm != nil }
+func (n *network) isOver() bool { return n.failure != nil || n.told.Storm != nil || n.lost != "" }
 
 // fail ends the run.
 func (n *network) fail(node *nodeState, err error) {
@@ -195,7 +213,9 @@ func (n *network) run(end int64, until condition) {
 	for n.until = until; !n.isOver() && !n.isMet(); n.endFinished() {
 		if e := n.queue.takeDue(n.clock); e != nil {
 			n.runEvent(e)
-			n.depth = 0
+			if n.depth = 0; n.isLate.Load() && !n.isOver() {
+				n.giveUp(e.node)
+			}
 		} else if n.clock < end {
 			n.scheduler.advance(n.queue.nextDue(end))
 		} else {

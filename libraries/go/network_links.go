@@ -9,6 +9,9 @@ const (
 	stormDepth     = 8
 	stormSends     = 10_000
 	stormEvents    = 1_000_000
+
+	slowStormSends  = 100
+	slowStormGrowth = 4
 )
 
 type link struct {
@@ -25,13 +28,13 @@ type rule struct {
 	hasHit       bool
 }
 
-// send gets a pointer to the message.
+// send gets a pointer to a shallow copy of the message.
 func (l *life) send(to int, message any) {
 	n := l.network
 	if to < 0 || to >= len(n.nodes) {
 		panic(fmt.Sprintf("Send needs the ID of a node, from 0 to %d, not %d", len(n.nodes)-1, to))
 	}
-	e := event{node: n.nodes[to], link: &n.links[l.node.id][to], peer: l.node.id, message: copyMessage(message)}
+	e := event{node: n.nodes[to], link: &n.links[l.node.id][to], peer: l.node.id, message: copiedMessage(deepen(message))}
 	text := ""
 	if n.env.traces { // String methods are the user's code, so this comes before the lock
 		text = textOf(e.message)
@@ -49,6 +52,10 @@ func (l *life) send(to int, message any) {
 		n.told.Sends = append(n.told.Sends, []any{n.tick, n.clock, e.peer, to, e.link.fault(), text})
 	}
 	n.route(&e)
+	for len(n.sendsByDepth) <= e.depth {
+		n.sendsByDepth = append(n.sendsByDepth, 0)
+	}
+	n.sendsByDepth[e.depth]++
 	n.watchForStorm(l.node, e.depth)
 	if (n.until.what == "send" || n.until.what == "crash") && n.until.subject == l.node.id {
 		n.until.left--
@@ -58,8 +65,7 @@ func (l *life) send(to int, message any) {
 	}
 }
 
-func copyMessage(message any) any {
-	copied, err := deepCopy(message)
+func copiedMessage(copied any, err error) any {
 	if err != nil {
 		panic("the message " + err.Error())
 	}
@@ -93,7 +99,7 @@ func (n *network) route(e *event) {
 		n.post(e, late)
 	case "copy":
 		again := *e
-		again.message = copyMessage(e.message)
+		again.message = copiedMessage(deepCopy(e.message))
 		n.post(e, usual)
 		n.post(&again, late)
 	}
@@ -121,6 +127,17 @@ func (n *network) watchForStorm(node *nodeState, depth int) {
 	}
 	if n.told.Storm == nil && (n.burst > stormSends || len(n.queue.events) >= stormEvents) {
 		n.told.Storm = &node.id
+	}
+}
+
+// giveUp ends a run before the deadline of its request. With slow handlers, a storm reaches that before its limit.
+func (n *network) giveUp(node *nodeState) {
+	sends, depth := n.sendsByDepth, len(n.sendsByDepth)-1
+	hasGrown := func(count int) bool { return count >= slowStormSends && count >= slowStormGrowth*sends[depth/2] }
+	if depth >= stormDepth && (hasGrown(sends[depth]) || hasGrown(sends[depth-1])) {
+		n.told.Storm = &node.id
+	} else {
+		n.lost = "the handlers of the nodes return, but together they need longer than --call-timeout"
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand"
 	"os"
+	"regexp"
 	"runtime"
 	"strings"
 	"sync"
@@ -17,6 +18,7 @@ import (
 
 const (
 	yieldsBeforeCrash = 100
+	looksUntilStuck   = 2
 	timeToEnd         = time.Minute // in the bubble, for goroutines that end after a timeout
 )
 
@@ -29,6 +31,8 @@ type bubble struct {
 	loops   chan func()
 	done    chan struct{} // after each of those
 	ended   chan error
+	label   string // in the state of each of its goroutines
+	isStuck bool
 
 	// Made inside the bubble.
 	alarm *time.Timer
@@ -44,8 +48,11 @@ var setGoDebug = sync.OnceFunc(func() {
 
 func startBubble(n *network) scheduler {
 	setGoDebug()
+	// This empties every sync.Pool. A timer or a channel from an earlier bubble would end the process.
+	runtime.GC()
+	runtime.GC()
 	rand.Seed(int64(n.env.seed))
-	b := &bubble{network: n, loops: make(chan func()), done: make(chan struct{}), ended: make(chan error, 1)}
+	b := &bubble{network: n, loops: make(chan func()), done: make(chan struct{}, 1), ended: make(chan error, 1)}
 	go func() {
 		defer func() { b.ended <- leakOf(recover()) }()
 		synctest.Test(n.test.t, func(*testing.T) { b.serve() })
@@ -66,6 +73,8 @@ func leakOf(panicked any) error {
 func (b *bubble) serve() {
 	time.Sleep(time.Until(time.UnixMilli(wallClockStart)))
 	b.alarm, b.used = time.NewTimer(0), make(chan struct{}, 1)
+	state := make([]byte, 128)
+	b.label = string(bubbleLabel.Find(state[:runtime.Stack(state, false)]))
 	for loop := range b.loops {
 		loop()
 		b.done <- struct{}{}
@@ -73,12 +82,60 @@ func (b *bubble) serve() {
 	time.Sleep(timeToEnd)
 }
 
+// host gives a bubble up whose time cannot move. Its goroutines stay blocked until the process ends.
 func (b *bubble) host(loop func()) {
+	if b.isStuck {
+		return
+	}
 	b.loops <- loop
-	<-b.done
+	watchdog := time.NewTicker(stuckAfter)
+	defer watchdog.Stop()
+	for looks, seen := 0, [2]int64{}; !b.isStuck; {
+		select {
+		case <-b.done:
+			return
+		case <-watchdog.C:
+		}
+		n, wait := b.network, b.waitThatStopsTime()
+		n.lock.Lock()
+		if now := [2]int64{n.tick, n.clock}; wait == "" || now != seen {
+			looks, seen = 0, now
+		} else if looks++; looks == looksUntilStuck {
+			b.isStuck, n.lost = true, "testing/synctest cannot simulate the nodes: time stands still while a goroutine waits in "+wait
+		}
+		n.lock.Unlock()
+	}
+}
+
+var (
+	bubbleLabel    = regexp.MustCompile(`synctest bubble \d+`)
+	goroutineState = regexp.MustCompile(`^goroutine [^[]*\[([^,\]]*)`)
+	blockedState   = regexp.MustCompile(`^(chan |select|semacquire|sync\.|IO wait)`)
+)
+
+// waitThatStopsTime names a wait for a mutex, or for something outside the bubble. It is empty while any goroutine can run.
+func (b *bubble) waitThatStopsTime() (wait string) {
+	for _, goroutine := range allGoroutines() {
+		state := goroutineState.FindStringSubmatch(goroutine)
+		if state == nil || bubbleLabel.FindString(goroutine) != b.label || strings.Contains(state[1], "(durable)") {
+			continue
+		}
+		if !blockedState.MatchString(state[1]) {
+			return ""
+		}
+		for _, f := range userFramesIn(goroutine) {
+			if wait == "" && !strings.HasPrefix(f.function, "sync.") && !strings.HasPrefix(f.function, "internal/") {
+				wait = state[1] + ", at " + f.String()
+			}
+		}
+	}
+	return wait
 }
 
 func (b *bubble) stop() error {
+	if b.isStuck {
+		return nil
+	}
 	close(b.loops)
 	return <-b.ended
 }

@@ -65,22 +65,31 @@ func (s *lockStep) reportIfStuck(seen int) int {
 
 // blockedUsersCode finds the goroutine that has the turn in a dump of all stacks. The reason is empty unless it waits for another one.
 func blockedUsersCode() (reason string, stack []frame) {
-	dump := make([]byte, maxStackDump)
 	blocked := regexp.MustCompile(`^goroutine .*\[(chan \w+|select|semacquire|sync\.[\w.]+|sleep)`)
-	for _, goroutine := range strings.Split(string(dump[:runtime.Stack(dump, true)]), "\n\n") {
+	for _, goroutine := range allGoroutines() {
 		state := blocked.FindStringSubmatch(goroutine)
 		if state == nil || !strings.Contains(goroutine, ".(*life).guard(") ||
 			strings.Contains(goroutine, ".(*lockStep).park(") || strings.Contains(goroutine, ".(*life).enter(") {
 			continue
 		}
-		for _, found := range regexp.MustCompile(`(?m)^(\S+)\(.*\)\n\t(.*):(\d+)`).FindAllStringSubmatch(goroutine, -1) {
-			if line, err := strconv.Atoi(found[3]); err == nil && isUsers(found[1]) && len(stack) < maxFrames {
-				stack = append(stack, frameAt(found[1], found[2], line))
-			}
-		}
-		return state[1], stack
+		return state[1], userFramesIn(goroutine)
 	}
 	return "", nil
+}
+
+// allGoroutines returns the state and the stack of each, as the runtime prints them.
+func allGoroutines() []string {
+	dump := make([]byte, maxStackDump)
+	return strings.Split(string(dump[:runtime.Stack(dump, true)]), "\n\n")
+}
+
+func userFramesIn(goroutine string) (stack []frame) {
+	for _, found := range regexp.MustCompile(`(?m)^(\S+)\(.*\)\n\t(.*):(\d+)`).FindAllStringSubmatch(goroutine, -1) {
+		if line, err := strconv.Atoi(found[3]); err == nil && isUsers(found[1]) && len(stack) < maxFrames {
+			stack = append(stack, frameAt(found[1], found[2], line))
+		}
+	}
+	return stack
 }
 
 func (s *lockStep) stop() error {

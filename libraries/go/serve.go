@@ -10,6 +10,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"time"
 )
 
 // Serve makes this program an adapter for `causalcheck fuzz exec:PROGRAM` or a cluster file. A test uses Check instead.
@@ -37,6 +38,7 @@ type request struct {
 	Order                          []int
 	Steps                          any   // lists decode faster without reflection
 	CallTimeout                    int64 `json:"call_timeout_ms"`
+	Deadline                       int64 `json:"deadline_ms"`
 	State                          int
 	API                            *struct {
 		Options map[string]int
@@ -189,7 +191,7 @@ func (s *server) perform(client string, r *request) (object, error) {
 		return object{"api": s.store.answerCalls(r)}, nil
 	case "network":
 		if s.store.network != nil {
-			return object{"api": s.store.network.perform(r.Steps.([]any))}, nil
+			return s.store.network.answer(r.Steps.([]any), time.Duration(r.Deadline)*time.Millisecond), nil
 		}
 	case "model":
 		steps, err := s.model.steps(s.store, r.State, r.Calls)

@@ -101,6 +101,15 @@ class Bubble(GoTest):
         self.assertIn(" breaks: ", self.fails(command, BUG="forget"))
         self.assertRegex(self.fails(command, BUG="panic"), r"(?s) breaks: .*cannot store.*quorum_test.go:\d+")
 
+    def test_the_limits_of_a_bubble_accuse_no_store(self) -> None:
+        command = f"{self.built(STORES)} -test.run=TestChannels"
+        self.holds(f"PAUSE=pool {command}")
+        for pause, name in {"mutex": r"cannot simulate.*sync.Mutex.Lock.*quorum_test.go:\d+", "outside": "cannot simulate.*chan receive",
+                            "global": "channel from outside bubble"}.items():
+            said = self.sh(command, 1, PAUSE=pause, CAUSALCHECK_RUNS="1")
+            self.assertRegex(said, f"(?s)unknown.*synctest {name}")
+            self.assertNotIn(" breaks: ", said)
+
     def test_raft_needs_a_barrier_before_a_read(self) -> None:
         self.needs(os.path.isdir("/usr/share/gocode/src/github.com/hashicorp/raft"), "hashicorp/raft")
         command = self.built("examples/network/go-raft")

@@ -69,6 +69,11 @@ std::optional<StoreFailure> crash_of_table(const ExecChannel& channel) {
   if (!end || end->hung || end->is_from_outside() || quotes_code_of_environment(end->cause)) {
     return std::nullopt;
   }
+  // Go ends the process if a channel or a timer outlives its bubble, which is legal outside a test.
+  if (const std::string_view line = std::string_view(end->cause).substr(0, end->cause.find('\n'));
+      line.starts_with("fatal error: ") && line.find(" synctest ") != std::string_view::npos) {
+    return std::nullopt;
+  }
   return StoreFailure{StoreFailure::Kind::kCrash, channel.crash_line(*end), true};
 }
 

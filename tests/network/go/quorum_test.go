@@ -117,7 +117,34 @@ func (r *replica) askWithChannel(m exchange) cell {
 	}
 }
 
+var slots chan int
+var outside = make(chan struct{})
+var timers = sync.Pool{New: func() any { return time.NewTimer(time.Hour) }}
+
+// pause waits in ways that are correct, but that a bubble does not support by itself.
+func (r *replica) pause() {
+	switch os.Getenv("PAUSE") {
+	case "pool":
+		timer := timers.Get().(*time.Timer)
+		timer.Reset(time.Millisecond)
+		<-timer.C
+		timers.Put(timer)
+	case "global":
+		if slots == nil {
+			slots = make(chan int, 1)
+		}
+		slots <- 1
+		<-slots
+	case "mutex":
+		r.lock.Lock()
+		defer r.lock.Unlock()
+		r.Send(r.ID, exchange{})
+		time.Sleep(5 * time.Millisecond)
+	}
+}
+
 func (r *replica) put(key, value string) error {
+	r.pause()
 	version := r.ask(exchange{key: key}).version
 	r.lock.Lock()
 	if version < r.Kept.written {
@@ -144,6 +171,9 @@ func checkQuorum(t *testing.T, options cc.Options, ask func(*replica, exchange) 
 			r := &replica{Node: node, rounds: map[uint64]*round{}}
 			r.ask = func(m exchange) cell { return ask(r, m) }
 			node.OnMessage(r.receive)
+			if os.Getenv("PAUSE") == "outside" {
+				go func() { <-outside }()
+			}
 			if bug == "fatal" {
 				node.After(2*time.Millisecond, func() { t.Fatal("two leaders") })
 			}
