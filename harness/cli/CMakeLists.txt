@@ -25,6 +25,7 @@ foreach(example IN ITEMS PYTHON_LOG=skeletons/log.py PYTHON_KEYS=skeletons/keys.
                          NODE_API_CLOCK=node/api-clock.js NODE_API_MODEL=node/api-model.js
                          NODE_API_STORE=node/api-store.js NODE_API_VALUES=node/api-values.js
                          NODE_API_NETWORK=node/api-network.js NODE_API_NODE=node/api-node.js
+                         NODE_API_RUNTIME=node/api-runtime.js NODE_API_IDLE=node/api-idle.js
                          NODE_API_WATCH=node/api-watch.js NODE_API_ERRORS=node/api-errors.js
                          PYTHON_API_ERRORS=python/causalcheck/_api_errors.py PYTHON_API_NODE=python/causalcheck/_api_node.py
                          PYTHON_API_NETWORK=python/causalcheck/_api_network.py PYTHON_API_HOST=python/causalcheck/_api_host.py

@@ -82,6 +82,10 @@ Skeleton python_skeleton(const Names& names, StoreKind kind, const OwnPlace& pla
       {"causalcheck/_api_network.py", std::string(kPythonApiNetwork)},
       {"causalcheck/_api_host.py", std::string(kPythonApiHost)},
       {"causalcheck/_api_loop.py", std::string(kPythonApiLoop)},
+      {"causalcheck/_world.py", std::string(kPythonWorld)},
+      {"causalcheck/_clocks.py", std::string(kPythonClocks)},
+      {"causalcheck/_replace.py", std::string(kPythonReplace)},
+      {"causalcheck/_threads.py", std::string(kPythonThreads)},
       {"causalcheck/_api_copy.py", std::string(kPythonApiCopy)},
       {"causalcheck/_api_kept.py", std::string(kPythonApiKept)},
       {"causalcheck/_api_burst.py", std::string(kPythonApiBurst)},
@@ -104,10 +108,12 @@ Skeleton node_skeleton(const Names& names, StoreKind kind, const OwnPlace& place
                     {"api.d.ts", std::string(kNodeApiTypes)},
                     {"api-clock.js", std::string(kNodeApiClock)},
                     {"api-errors.js", std::string(kNodeApiErrors)},
+                    {"api-idle.js", std::string(kNodeApiIdle)},
                     {"api-kept.js", std::string(kNodeApiKept)},
                     {"api-model.js", std::string(kNodeApiModel)},
                     {"api-network.js", std::string(kNodeApiNetwork)},
                     {"api-node.js", std::string(kNodeApiNode)},
+                    {"api-runtime.js", std::string(kNodeApiRuntime)},
                     {"api-store.js", std::string(kNodeApiStore)},
                     {"api-values.js", std::string(kNodeApiValues)},
                     {"api-watch.js", std::string(kNodeApiWatch)},
@@ -124,13 +130,9 @@ Skeleton simulated_python_skeleton(const Names& names, const OwnPlace& place) {
   skeleton.files.front().content = filled(kPythonSimulated, names);
   skeleton.files.push_back({"causalcheck/simulation.py", std::string(kPythonSimulation)});
   skeleton.files.push_back({"causalcheck/_steps.py", std::string(kPythonSteps)});
-  skeleton.files.push_back({"causalcheck/_world.py", std::string(kPythonWorld)});
   skeleton.files.push_back({"causalcheck/_s3.py", std::string(kPythonS3)});
-  skeleton.files.push_back({"causalcheck/_clocks.py", std::string(kPythonClocks)});
   skeleton.files.push_back({"causalcheck/_files.py", std::string(kPythonFiles)});
-  skeleton.files.push_back({"causalcheck/_replace.py", std::string(kPythonReplace)});
   skeleton.files.push_back({"causalcheck/_requests.py", std::string(kPythonRequests)});
-  skeleton.files.push_back({"causalcheck/_threads.py", std::string(kPythonThreads)});
   return skeleton;
 }
 
@@ -138,9 +140,6 @@ Skeleton simulated_node_skeleton(const Names& names, const OwnPlace& place) {
   Skeleton skeleton = node_skeleton(names, StoreKind::kKeys, place);
   skeleton.files.front().content = filled(kNodeSimulated, names);
   boost::replace_all(skeleton.files.front().content, "../node/", "./");
-  skeleton.files.back().content =
-      R"({"private": true, "type": "commonjs", "devDependencies": {"@sinonjs/fake-timers": "^15.0.0"}})"
-      "\n";
   skeleton.files.push_back({"simulation.js", std::string(kNodeSimulation)});
   skeleton.files.push_back({"simulation.d.ts", std::string(kNodeSimulationTypes)});
   skeleton.files.push_back({"simulation-steps.js", std::string(kNodeSteps)});
@@ -148,7 +147,6 @@ Skeleton simulated_node_skeleton(const Names& names, const OwnPlace& place) {
   skeleton.files.push_back({"simulation-s3.js", std::string(kNodeS3)});
   skeleton.files.push_back({"simulation-files.js", std::string(kNodeFiles)});
   skeleton.files.push_back({"simulation-requests.js", std::string(kNodeRequests)});
-  skeleton.next_steps.insert(0, "npm install\n");
   return skeleton;
 }
 

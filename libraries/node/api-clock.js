@@ -87,6 +87,7 @@ async function fireNext(end) {
 /** Lets `ms` pass. If `isLate`, the timers that fall due wait for the next call. @param {number} ms @param {boolean} isLate */
 async function wait(ms, isLate) {
   if (!isInstalled) return sleep(ms);
+  await turn();  // work that takes no time ends first, and may set timers
   const end = now() + ms;
   for (let left = isLate ? 0 : FIRINGS_MAX; left > 0 && await fireNext(end);) --left;
   offset += Math.max(0, Math.ceil(end - now()));

@@ -30,13 +30,20 @@ const isError = (value) => value instanceof Error || types.isNativeError(value);
 /** @param {string} frame a line of a stack trace */
 function parseFrame(frame) {
   const [, name, place = '', line, column] = /^ +at (?:([^/]*?) \(|async )?(.*):(\d+):(\d+)\)?$/.exec(frame) ?? [];
-  return {name, file: place.startsWith('file:') ? fileURLToPath(place) : place, line: Number(line), column: Number(column)};
+  return {name: name?.replace(/^VirtualTimer\.(<anonymous>)?/, '') || undefined,
+          file: place.startsWith('file:') ? fileURLToPath(place) : place, line: Number(line), column: Number(column)};
 }
 
 /** The frames outside Node.js, this library and the test runner, innermost first. @param {any} error */
 function userFrames(error) {
   const frames = String(error?.stack).split('\n').map(parseFrame);
   return frames.filter(({file}) => path.isAbsolute(file) && !isOfLibrary(file) && !RUNNER_FILE.test(file));
+}
+
+/** Whether the innermost frame outside Node.js and this library is a test runner's. @param {Error} error */
+function isFromRunner(error) {
+  const frame = String(error.stack).split('\n').map(parseFrame).find(({file}) => path.isAbsolute(file) && !isOfLibrary(file));
+  return RUNNER_FILE.test(frame?.file ?? '');
 }
 
 /** @param {unknown} error */
@@ -146,4 +153,4 @@ const strays = {
   },
 };
 
-module.exports = {Skip, errorFields, factsOf, failsTest, problemOf, stackOf, strays, userFrames};
+module.exports = {Skip, errorFields, factsOf, failsTest, isFromRunner, problemOf, stackOf, strays, userFrames};

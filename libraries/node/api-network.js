@@ -1,11 +1,14 @@
 // The event loop of a set of nodes, as docs/spec/network-protocol.md defines it.
 'use strict';
 
+const {AsyncResource} = require('node:async_hooks');
 const {inspect} = require('node:util');
-const clock = require('./api-clock.js');
 const {problemOf, strays} = require('./api-errors.js');
-const {EventQueue, NodeState, deepCopy, replaceGlobals} = require('./api-node.js');
+const idle = require('./api-idle.js');
+const {NodeState, deepCopy} = require('./api-node.js');
+const {UNTRACKED, EventQueue, real, resetRuntime, runtime} = require('./api-runtime.js');
 const {OpenStore, SKIPPED, isPromise} = require('./api-store.js');
+const {Rejected} = require('./causalcheck.js');
 
 /** @typedef {import('./api-node.js').Event} Event */
 /** @typedef {import('./api-errors.js').Problem} Problem */
@@ -23,16 +26,17 @@ const {OpenStore, SKIPPED, isPromise} = require('./api-store.js');
 
 const NODES_MAX = 16;
 const SENDS_TRACED = 20000;
-const STORM = {depth: 8, sends: 10000, events: 1000000};
-
-const {nextTick} = process;
-/** A tick that a promise's callback asks for comes after all other callbacks of promises. */
-const afterPromises = () => new Promise((resolve) => nextTick(resolve));
+const STORM = {depth: 8, sends: 10000, events: 1000000, slowSends: 100, slowGrowth: 4};
+const DEADLINE_SHARE = 0.8;
+const EVENTS_PER_CLOCK_READ = 16;
+const WAITS_BEFORE_DEADLINE = 1000;  // in one event
+const PATIENCE_MS = 2000;  // of real time, for a start or a close
 
 /** What `env.nodes` returns. It takes the place of an OpenStore. */
 class Network {
   clock = 0;
   seed = 0;
+  /** @type {EventQueue<Event>} */
   queue = new EventQueue();
   /** @type {NodeState} the one whose code is running, or ran last */
   current;
@@ -44,6 +48,13 @@ class Network {
   #depth = 0;
   #deepest = 0;
   #burst = {at: 0, sends: 0};
+  /** @type {number[]} */
+  #sendsByDepth = [0];
+  /** Why the run cannot be simulated any further. */
+  #lost = '';
+  #deadline = Infinity;
+  #events = 0;
+  #waits = 0;
   #timers = [0, 0];
   #until = {what: '', node: 0, left: 0};
   #callsMade = 0;
@@ -59,7 +70,7 @@ class Network {
   #told = Network.#nothingTold();
 
   static #nothingTold() {
-    return {at: [], ended: [], hits: [], sends: [], receipts: []};
+    return {at: [], ended: [], hits: [], sends: [], receipts: [], failure: undefined, storm: undefined};
   }
 
   /** @param {number} count @param {(node: any) => any} start @param {object} [contract] */
@@ -79,17 +90,20 @@ class Network {
   async startNodes({seed = 0, trace = false}) {
     this.seed = seed;
     this.#traces = trace;
-    await this.#withGlobals(async () => {
+    idle.watch();
+    await this.#simulate(async () => {
       for (const node of this.nodes) await this.#start(node);
     });
     const {table, encoder, contract} = this.nodes[0].store;
     return Object.assign(this, {table, encoder, contract});
   }
 
-  /** Performs the steps of one request. @param {any[][]} steps */
-  async perform(steps) {
+  /** Performs the steps of one request, and returns the fields of its response. @param {any[][]} steps @param {number} deadlineMs */
+  async perform(steps, deadlineMs) {
+    this.#deadline = real.now() + DEADLINE_SHARE * deadlineMs;
     ++strays.stretches;
-    await this.#withGlobals(async () => {
+    Reflect.set(Rejected, '_hasStack', this.#traces);
+    await this.#simulate(async () => {
       for (const step of steps) {
         if (this.#isOver()) break;
         if (step[0] !== 'run') this.#told.at.push(++this.#tick, this.clock);
@@ -97,35 +111,74 @@ class Network {
         if (done) await done;
       }
     });
-    await clock.turn();  // unhandled rejections are reported now
+    await idle.turn();  // unhandled rejections are reported now
     --strays.stretches;
+    Reflect.set(Rejected, '_hasStack', true);
     const stray = strays.take();
     if (stray) this.fail(stray.error, stray.kind);
     const told = this.#told;
     this.#told = Network.#nothingTold();
-    return {...told, now: [this.#tick, this.clock], timers: this.#timers, depth: this.#deepest};
+    if (this.#lost) return {outcome: 'info', text: this.#lost};
+    return {api: {...told, now: [this.#tick, this.clock], timers: this.#timers, depth: this.#deepest}};
   }
 
   async close() {
-    await this.#withGlobals(async () => {
-      for (const node of this.nodes) node.close();
-      await afterPromises();
+    this.#deadline = real.now() + PATIENCE_MS;
+    await this.#simulate(async () => {
+      for (const node of this.nodes) this.#enter(node).close();
+      await this.#settle();
     });
+    idle.forget();
+    resetRuntime();
   }
 
   /** @param {() => Promise<void>} work */
-  async #withGlobals(work) {
-    const restore = replaceGlobals(this);
-    try {
-      await undefined;  // `afterPromises` needs to be called from a promise's callback
-      await work();
-    } finally {
-      restore();
-    }
+  #simulate(work) {
+    return new AsyncResource('Network', UNTRACKED).runInAsyncScope(async () => {
+      const {world} = runtime;
+      try {
+        await undefined;  // `afterPromises` needs to be called from a promise's callback
+        await work();
+      } finally {
+        runtime.world = world;
+      }
+    });
+  }
+
+  /** Comes before any code of the user. @param {NodeState} node */
+  #enter(node) {
+    runtime.world = node.world;
+    return (this.current = node);
+  }
+
+  /** Waits until the current node has nothing more to do. */
+  async #settle() {
+    for (let wait = /** @type {unknown} */ (idle.afterPromises()); wait; wait = this.#nextWait()) await wait;
+  }
+
+  #nextWait() {
+    const wait = idle.nextWait();
+    if (wait && (++this.#waits < WAITS_BEFORE_DEADLINE || real.now() <= this.#deadline)) return wait;
+    this.#waits = 0;
+    const used = wait ? 'real input, output or setImmediate without end' : idle.takeOutside();
+    if (used) this.#lose(`uses ${used}`);
+    return undefined;
+  }
+
+  /** Ends the run without a verdict. @param {string} what the current node does */
+  #lose(what) {
+    this.#lost ||= `the network cannot simulate n${this.current.id}: it ${what}`;
+  }
+
+  /** With slow handlers, a storm reaches the request's deadline before its limit. */
+  #giveUp() {
+    const sends = this.#sendsByDepth, depth = sends.length - 1, latest = Math.max(...sends.slice(-2));
+    if (depth >= STORM.depth && latest >= Math.max(STORM.slowSends, STORM.slowGrowth * sends[depth >> 1])) this.#told.storm ??= this.current.id;
+    else this.#lost ||= 'the handlers of the nodes return, but together they need longer than --call-timeout';
   }
 
   #isOver() {
-    return this.#told.failure !== undefined || this.#told.storm !== undefined;
+    return this.#told.failure !== undefined || this.#told.storm !== undefined || this.#lost !== '';
   }
 
   /** Ends the run with an error of the current node. @param {unknown} error @param {string} [kind] */
@@ -166,18 +219,39 @@ class Network {
   }
 
   /** @param {number} end @param {string} what @param {number} a @param {number} count */
-  async #run(end, what, a, count) {
-    const until = (this.#until = {what, node: a, left: count});
-    const isMet = () => this.#isOver() || (what === 'call' ? !this.#open.has(a) : what !== '' && until.left <= 0);
-    while (!isMet()) {
+  #run(end, what, a, count) {
+    this.#until = {what, node: a, left: count};
+    return this.#runPlainEvents(end) ? undefined : this.#runWithWaits(end);
+  }
+
+  /** @param {number} end */
+  async #runWithWaits(end) {
+    do {
+      // As `settle`, without a further promise for each event.
+      for (let wait = /** @type {unknown} */ (idle.afterPromises()); wait; wait = this.#nextWait()) await wait;
+      this.#endEvent();
+    } while (!this.#runPlainEvents(end));
+  }
+
+  /** Returns true at the end of the step, and false within an event that has left something to wait for. @param {number} end */
+  #runPlainEvents(end) {
+    const until = this.#until, {what} = until;
+    idle.takeWork();
+    while (!this.#isOver() && (what === 'call' ? this.#open.has(until.node) : what === '' || until.left > 0)) {
       const event = this.queue.takeDue(end);
       this.clock = Math.max(this.clock, event ? event.due : end);
       if (!event) break;
-      if (this.#runEvent(event)) await afterPromises();
-      this.#depth = 0;
-      if (this.#finished.length > 0) this.#endFinished();
+      if (this.#runEvent(event) && idle.takeWork()) return false;
+      this.#endEvent();
     }
     until.what = '';
+    return true;
+  }
+
+  #endEvent() {
+    this.#depth = 0;
+    if (this.#finished.length > 0) this.#endFinished();
+    if (++this.#events % EVENTS_PER_CLOCK_READ === 0 && real.now() > this.#deadline && !this.#isOver()) this.#giveUp();
   }
 
   /** Returns whether the node's code was called. @param {Event} event */
@@ -192,9 +266,9 @@ class Network {
       if (open) this.#end(open, null, ['rejected', `n${node.id} is down`]);
       return false;
     }
-    this.current = node;
+    this.#enter(node);
     try {
-      const result = open ? this.#make(open) : event.link ? this.#receive(event) : event.fire?.();
+      const result = open ? this.#make(open) : event.link ? this.#receive(event) : event.period ? this.#repeat(event, event.period) : event.fire?.();
       if (isPromise(result)) result.then(undefined, (error) => this.fail(error));
     } catch (error) {
       this.fail(error);
@@ -219,6 +293,7 @@ class Network {
       rule.hasHit = true;
       if (--rule.count === 0) link.rule = undefined;
     }
+    this.#sendsByDepth[depth] = (this.#sendsByDepth[depth] ?? 0) + 1;
     this.#watchForStorm(from, depth);
     const until = this.#until;
     if (until.node !== from.id || (until.what !== 'send' && until.what !== 'crash')) return;
@@ -233,7 +308,7 @@ class Network {
 
   /** @param {NodeState} from @param {number} depth */
   #watchForStorm(from, depth) {
-    if (this.#burst.at !== this.clock) this.#burst = {at: this.clock, sends: 0};
+    if (depth >= STORM.depth && this.#burst.at !== this.clock) this.#burst = {at: this.clock, sends: 0};
     if ((depth >= STORM.depth && ++this.#burst.sends > STORM.sends) || this.queue.size >= STORM.events) this.#told.storm ??= from.id;
   }
 
@@ -247,14 +322,21 @@ class Network {
     return node.life.onMessage?.(from, message);
   }
 
-  /** Schedules a timer's event. @param {NodeState} node @param {number} ms a whole number @param {() => unknown} fire */
-  schedule(node, ms, fire) {
-    this.#timers = [Math.min(this.#timers[0] || ms, ms), Math.max(this.#timers[1], ms)];
-    /** @type {Event} */
-    const event = {due: this.clock + ms, order: 0, node, life: node.life, fire};
-    this.queue.add(event);
-    this.#watchForStorm(node, 0);
-    return event;
+  /** @param {Event} timer @param {number} ms a whole number */
+  schedule(timer, ms) {
+    const timers = this.#timers;
+    if (ms < timers[0] || timers[0] === 0) timers[0] = ms;
+    if (ms > timers[1]) timers[1] = ms;
+    timer.due = this.clock + ms;
+    this.queue.add(timer);
+    this.#watchForStorm(timer.node, 0);
+  }
+
+  /** @param {Event} timer @param {number} period */
+  #repeat(timer, period) {
+    const {fire} = timer;
+    this.schedule(timer, period);
+    return fire?.();
   }
 
   /** @param {Link} link */
@@ -281,12 +363,29 @@ class Network {
 
   /** @param {NodeState} node */
   async #start(node) {
-    this.current = node;
-    const table = await this.start(node.revive());
+    const given = node.revive(), events = this.queue.size;
+    this.#enter(node);
+    const started = this.start(given);
+    const table = isPromise(started) ? await this.#awaitStart(started, events) : started;
     if (Object(table) !== table) throw new TypeError('the function that starts a node has to return its table, such as {put, get}');
     node.store = new OpenStore({...table, contract: {...table.contract, ...this.declared}}, async () => table, '', this.#tokens);
-    await afterPromises();
+    await this.#settle();
     this.#resume(node);
+  }
+
+  /** Virtual time stands still, so a start can only wait for real work. @param {PromiseLike<any>} started @param {number} events queued before it */
+  async #awaitStart(started, events) {
+    let isPending = true;
+    Promise.allSettled([started]).then(() => (isPending = false));
+    const until = real.now() + PATIENCE_MS;
+    for (await this.#settle(); isPending; await this.#settle()) {
+      if (this.queue.size > events && real.now() > until) {
+        this.#lose('waits for time or for a message before it returns its table');
+        throw new TypeError(this.#lost);
+      }
+      await idle.turn();
+    }
+    return started;
   }
 
   /** @param {NodeState} node */
@@ -302,8 +401,8 @@ class Network {
     node.keepsMessages = keepsMessages;
     node.inbox = node.inbox.filter((event) => keepsMessages && event.link);
     for (const open of this.#open.values()) if (open.node === node.id) this.#end(open, null, ['failed', `n${node.id} crashed`]);
-    (this.current = node).close();
-    await afterPromises();
+    this.#enter(node).close();
+    await this.#settle();
   }
 
   /** @param {number} home @param {number} tries @param {import('./api-store.js').Call} call */
@@ -317,10 +416,10 @@ class Network {
 
   /** @param {OpenCall} open */
   async #reconnect(open) {
-    const node = (this.current = this.nodes[open.node]);
+    const node = this.#enter(this.nodes[open.node]);
     if (!node.life.isAlive) return this.#end(open, null, ['rejected', `n${node.id} is down`]);
     this.#make(open);
-    await afterPromises();
+    await this.#settle();
     if (this.#finished.some(([one, result]) => one === open && result === true)) {
       this.#moved.set(open.call[0], {node: (open.node + 1) % this.nodes.length, moves: open.moves + 1});
     }

@@ -1,7 +1,8 @@
-// One node of a simulated network: what its code gets, and the globals that follow its clock.
+// One node of a simulated network: what its code gets.
 'use strict';
 
 const {types} = require('node:util');
+const {EPOCH_MS} = require('./api-runtime.js');
 const {AdapterError} = require('./api-values.js');
 
 /** @typedef {import('./api-network.js').Network} Network */
@@ -14,6 +15,7 @@ const {AdapterError} = require('./api-values.js');
  * @property {boolean} [isCancelled]
  * @property {Life} [life] of a timer or a connection, which ends with it
  * @property {() => unknown} [fire]
+ * @property {number} [period] of a timer that repeats
  * @property {import('./api-network.js').OpenCall} [open] of a call
  * @property {any} [link] of a message, like the rest
  * @property {number} [from]
@@ -23,54 +25,9 @@ const {AdapterError} = require('./api-values.js');
  * @property {number} [sent] its tick, if it is traced
  */
 
-const WALL_CLOCK_START = 1767225600000;
+const CRYPTO_SALT = 0x5bd1e995;
 const NESTING_MAX = 1000;
 const RealDate = Date;
-
-/** A binary heap. */
-class EventQueue {
-  /** @type {Event[]} */
-  #heap = [];
-  #scheduled = 0;
-
-  /** @param {Event} a @param {Event} b */
-  static #precedes(a, b) {
-    return a.due < b.due || (a.due === b.due && a.order < b.order);
-  }
-
-  get size() {
-    return this.#heap.length;
-  }
-
-  /** @param {Event} event */
-  add(event) {
-    event.order = ++this.#scheduled;
-    this.putBack(event);
-  }
-
-  /** Adds an event that keeps its place in the order. @param {Event} event */
-  putBack(event) {
-    const heap = this.#heap;
-    let at = heap.length;
-    for (let parent; at > 0 && EventQueue.#precedes(event, heap[(parent = (at - 1) >> 1)]); at = parent) heap[at] = heap[parent];
-    heap[at] = event;
-  }
-
-  /** Removes the first event, if it is due by `end`. @param {number} end */
-  takeDue(end) {
-    const heap = this.#heap, first = heap[0];
-    if (!first || first.due > end) return undefined;
-    const last = /** @type {Event} */ (heap.pop());
-    let at = 0;
-    for (let child = 1; child < heap.length; at = child, child = 2 * at + 1) {
-      if (child + 1 < heap.length && EventQueue.#precedes(heap[child + 1], heap[child])) ++child;
-      if (!EventQueue.#precedes(heap[child], last)) break;
-      heap[at] = heap[child];
-    }
-    if (heap.length > 0) heap[at] = last;
-    return first;
-  }
-}
 
 /** Instances of classes keep their prototypes, but not their private fields. @param {any} value @returns {any} */
 function deepCopy(value, nesting = 0) {
@@ -100,6 +57,8 @@ function mix(x) {
 class NodeState {
   /** @type {Life} */
   life = {isAlive: false};
+  /** @type {import('./api-runtime.js').World | undefined} of its latest life */
+  world;
   /** @type {any} the OpenStore of its table */
   store;
   /** @type {Event[]} */
@@ -109,6 +68,7 @@ class NodeState {
   skew = 0;
   #kept = {};
   #drawn = {at: 0, count: 0};
+  #drawnByCrypto = {at: 0, count: 0};  // apart, so that a library's ids do not shift `random`
 
   /** @param {Network} network @param {number} id @param {number} count */
   constructor(network, id, count) {
@@ -121,16 +81,21 @@ class NodeState {
   revive() {
     const life = (this.life = /** @type {Life} */ ({isAlive: true})), {network} = this;
     const after = (/** @type {number} */ ms, /** @type {() => unknown} */ fire) => this.timer(life, ms, fire, false);
+    const {now, monotonic, random} = (this.world = {
+      timer: this.timer.bind(this, life),
+      now: () => this.now(),
+      monotonic: () => network.clock,
+      random: () => this.#draw(this.#drawn, network.seed),
+      randomWord: () => (this.#draw(this.#drawnByCrypto, network.seed ^ CRYPTO_SALT) * 2 ** 53) >>> 0,
+      timeOrigin: EPOCH_MS, delaysImmediates: true, defersJobs: () => true,
+    });
     return {
-      id: this.id, peers: [...this.peers], kept: this.#kept, after,
+      id: this.id, peers: [...this.peers], kept: this.#kept, after, now, monotonic, random,
       send: (to, message) => void (life.isAlive && network.send(this, to, message)),
       onMessage: (handler) => void (life.onMessage = handler),
       onConnect: (handler) => void (life.onConnect = handler),
       every: (ms, fire) => this.timer(life, ms, fire, true),
       sleep: (ms) => new Promise((resolve) => after(ms, () => resolve())),
-      now: () => this.now(),
-      monotonic: () => network.clock,
-      random: () => this.random(),
     };
   }
 
@@ -152,23 +117,22 @@ class NodeState {
     if (typeof ms !== 'number' || typeof fire !== 'function') throw new TypeError('a timer needs milliseconds, and then a function');
     if (!life.isAlive) return () => {};
     const whole = ms >= 1 ? Math.min(Math.ceil(ms), 2 ** 31) : 1;
-    const again = () => {
-      event = this.network.schedule(this, whole, again);
-      return fire();
-    };
     /** @type {Event} */
-    let event = this.network.schedule(this, whole, repeats ? again : fire);
+    const event = {due: 0, order: 0, node: this, life, fire, period: repeats ? whole : 0, isCancelled: false};
+    this.network.schedule(event, whole);
     return () => void (event.isCancelled = true);
   }
 
   now() {
-    return WALL_CLOCK_START + this.network.clock + this.skew;
+    return EPOCH_MS + this.network.clock + this.skew;
   }
 
-  random() {
-    const {clock, seed} = this.network;
-    if (this.#drawn.at !== clock) this.#drawn = {at: clock, count: 0};
-    let a = clock, b = (this.id << 24) | this.#drawn.count++;
+  /** @param {{at: number, count: number}} drawn @param {number} seed */
+  #draw(drawn, seed) {
+    const {clock} = this.network;
+    if (drawn.at !== clock) drawn.count = 0;
+    drawn.at = clock;
+    let a = clock, b = (this.id << 24) | drawn.count++;
     a ^= mix(b + seed);
     b ^= mix(a + 0x9e3779b9);
     a ^= mix(b + 0x3c6ef372);
@@ -177,53 +141,4 @@ class NodeState {
   }
 }
 
-/** What the global timers return while a node runs. */
-class Timeout {
-  /** @param {() => () => void} set */
-  constructor(set) {
-    this.set = set;
-    this.cancel = set();
-  }
-
-  refresh() {
-    this.cancel();
-    this.cancel = this.set();
-    return this;
-  }
-
-  ref() {
-    return this;
-  }
-
-  unref() {
-    return this;
-  }
-}
-
-/** Gives the global timers, clocks and Math.random to the node that runs. Returns what undoes that. @param {Network} network */
-function replaceGlobals(network) {
-  /** @param {boolean} repeats @returns {(fire: Function, ms?: number, ...rest: unknown[]) => Timeout} */
-  const setter = (repeats) => (fire, ms, ...rest) => {
-    const node = network.current, {life} = node;
-    return new Timeout(() => node.timer(life, Number(ms), () => fire(...rest), repeats));
-  };
-  /** @param {Function} real @returns {(timer: unknown) => void} */
-  const clearer = (real) => (timer) => (timer instanceof Timeout ? timer.cancel() : real(timer));
-  const now = () => network.current.now();
-  /** @type {[any, string, unknown][]} */
-  const replacements = [
-    [globalThis, 'setTimeout', setter(false)], [globalThis, 'setInterval', setter(true)],
-    [globalThis, 'setImmediate', (/** @type {Function} */ fire, /** @type {unknown[]} */ ...rest) => setter(false)(fire, 1, ...rest)],
-    [globalThis, 'clearTimeout', clearer(clearTimeout)], [globalThis, 'clearInterval', clearer(clearInterval)],
-    [globalThis, 'clearImmediate', clearer(globalThis.clearImmediate)],
-    [Date, 'now', now], [performance, 'now', () => network.clock], [Math, 'random', () => network.current.random()],
-    [globalThis, 'Date', new Proxy(Date, {construct: (real, given, kind) => Reflect.construct(real, given.length > 0 ? given : [now()], kind)})],
-  ];
-  const swap = () => {
-    for (const one of replacements) [one[0][one[1]], one[2]] = [one[2], one[0][one[1]]];
-  };
-  swap();
-  return swap;
-}
-
-module.exports = {EventQueue, NodeState, deepCopy, replaceGlobals};
+module.exports = {NodeState, deepCopy};

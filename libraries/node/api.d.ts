@@ -206,7 +206,7 @@ export type Checked<T> = T extends unknown
 export type Maker<T, Arguments extends unknown[] = []> = ((environment: Environment, ...more: Arguments) => Soon<T>) &
   ([T] extends [Checked<T>] ? unknown : (...given: any[]) => Soon<Checked<T>>);
 
-/** What one node of a simulated network gets at each start. While it runs, the global timers, clocks and Math.random are its own. */
+/** What one node of a simulated network gets at each start. While it runs, the timers, clocks and random numbers of Node.js are its own. */
 export interface Node<Message = any, Kept = any> {
   /** Its number, from 0. */
   readonly id: number;

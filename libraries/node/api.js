@@ -11,11 +11,15 @@ const clock = require('./api-clock.js');
 const {Skip, errorFields, factsOf, failsTest, strays} = require('./api-errors.js');
 const {OwnModel, hasMap} = require('./api-model.js');
 const {Network} = require('./api-network.js');
+const {replaceFunctions, runtime} = require('./api-runtime.js');
 const {OpenStore, functionOf, isPromise} = require('./api-store.js');
 
 /** @typedef {import('./api-store.js').Table} Table */
 /** @typedef {import('./api').Options} Options */
 /** @typedef {{input: number, output: number, end: () => void}} TestLink */
+
+// In an adapter's process, the code under test may load next and save a clock.
+if (process.env.CAUSALCHECK_FOLDER || process.env.CAUSALCHECK_SERVE) replaceFunctions();
 
 // The times in the history of a simulation count from 2030, as in saved ones.
 const HISTORY_AHEAD_MS = Date.UTC(2030, 0, 1) - Date.UTC(2026, 0, 1);
@@ -135,7 +139,7 @@ class ApiAdapter {
     let folder = place;
     const environment = {
       name: `causalcheck${place ? '' : crypto.randomUUID().replaceAll('-', '')}`,
-      now: clock.now,
+      now: () => runtime.world?.now() ?? clock.now(),
       /** @type {(count: number, start: (node: any) => any, contract?: object) => Network} */
       nodes: (count, start, contract) => new Network(count, start, contract),
       /** @type {(object: any, methods: any) => any} */
@@ -289,7 +293,7 @@ class ApiAdapter {
         return {api: this.isSimulated ? {...api, times: api.times?.map((ms) => ms + HISTORY_AHEAD_MS)} : api};
       }
       case 'network':
-        return {api: await /** @type {any} */ (store).perform(request.steps)};
+        return /** @type {any} */ (store).perform(request.steps, request.deadline_ms);
       case 'model':
         this.#model ??= new OwnModel(store.table, store.encoder);
         return {api: {steps: await this.#model.steps(request.state, request.calls)}};

@@ -28,7 +28,18 @@ const path = require('node:path');
  *            resume: string, received: number[]}} Session
  */
 
-class Rejected extends Error {}
+class Rejected extends Error {
+  /** Followers reject most calls, so a network turns the costly stacks off in runs that it does not show. */
+  static _hasStack = true;
+
+  /** @param {any[]} args */
+  constructor(...args) {
+    const limit = Error.stackTraceLimit;
+    if (!Rejected._hasStack) Error.stackTraceLimit = 0;
+    super(...args);
+    if (!Rejected._hasStack) Error.stackTraceLimit = limit;
+  }
+}
 class Undecodable extends Error {}
 
 // A store is given strings only. Bytes that are no text stand behind this mark.

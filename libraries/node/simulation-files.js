@@ -6,6 +6,7 @@
 const fs = require('node:fs');
 const path = require('node:path');
 const {fileURLToPath} = require('node:url');
+const {real} = require('./api-runtime.js');
 
 /** @typedef {(...args: any[]) => any} Method */
 
@@ -14,7 +15,7 @@ const CONTENT = ['mtime', 'ctime'];
 const WATCHED_MAX = 16;
 const SLACK_MS = 60_000;
 
-const {statSync, existsSync} = fs, realNow = Date.now;
+const {statSync, existsSync} = fs, realNow = real.now;
 const since = realNow() - SLACK_MS;
 
 /** @param {unknown} file a path, URL or descriptor @returns {string | undefined} */

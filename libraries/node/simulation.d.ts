@@ -13,7 +13,6 @@ export interface SimulationOptions extends Declaration {
 
 /**
  * `serve` under the deterministic scheduler. `make` is called for each run and has to make all state anew.
- * It needs the package @sinonjs/fake-timers.
  */
 export function simulate(make: () => Soon<Store>, options?: SimulationOptions): void;
 

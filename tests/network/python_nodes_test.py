@@ -144,6 +144,11 @@ class Library(ProgramTest):
             self.assertEqual(failure[:3], [1, "threw", "KeyError()"], use)
             self.assertRegex(failure[4]["stack"][0], r"^broken \(.*nodes.py")
 
+    def test_a_timeout_in_a_timer_and_a_mistake_beside_an_exception_handler_are_failures(self):
+        for use, text in (("node.after(1, lambda: asyncio.wait_for(asyncio.Event().wait(), 1))", "TimeoutError"),
+                          ("loop.set_exception_handler(lambda *_: None); loop.call_later(1, len)", "TypeError")):
+            self.assertIn(text, self.told(f"loop = asyncio.get_running_loop(); {use}; return {{'get': str}}")["failure"][2])
+
     def test_an_exception_that_is_awaited_later_is_no_failure(self):
         self.assertEqual(self.result("""
             async def get(key):
@@ -170,6 +175,18 @@ class Library(ProgramTest):
             return {"get": lambda key: node.kept["count"]}
         """, run(35), ["crash", 0, False], run(50), ["start", 0], GET, run(0)), 3)
 
+    def test_a_crash_ends_the_jobs_of_an_executor(self):
+        self.assertEqual(self.result("""
+            from concurrent.futures import ThreadPoolExecutor
+            def count():
+                while True:
+                    time.sleep(0.01)
+                    node.kept["count"] = node.kept.get("count", 0) + 1
+            pool = ThreadPoolExecutor(1)
+            pool.submit(count)
+            return {"get": lambda key: node.kept["count"], "close": pool.shutdown}
+        """, run(35), ["crash", 0, False], run(50), ["start", 0], GET, run(0)), 3)
+
     def test_clocks_and_random_numbers_follow_the_node_and_are_restored(self):
         body = """
             async def get(key):
@@ -180,9 +197,13 @@ class Library(ProgramTest):
         """
         tail = textwrap.dedent("""
             from random import random as bare, uniform
-            real = time.time, random.random, random.getstate()
+            began, state = time.time(), random.getstate()
             def make(env):
-                assert real == (time.time, random.random, random.getstate()) and not asyncio._get_running_loop()
+                assert time.time() >= began and state == random.getstate() and not asyncio._get_running_loop()
+                drawn = random.random()
+                random.setstate(state)
+                assert drawn == bare()
+                random.setstate(state)
                 return env.nodes(3, start)
             serve(make, disposable=True)
         """)

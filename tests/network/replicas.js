@@ -32,7 +32,7 @@ function forwarded(node, states) {
     if (!isStuck) node.send(0, request);
   }));
   const call = (verb) => (...args) => new Promise((resolve) => {
-    const request = {id: `${node.id}.${life}.${bug === 'unrepeatable' ? process.hrtime.bigint() : requests++}`, verb, args};
+    const request = {id: `${node.id}.${life}.${bug === 'unrepeatable' ? (globalThis.requestsOfAllRuns = (globalThis.requestsOfAllRuns ?? 0) + 1) : requests++}`, verb, args};
     waiting.set(request.id, {request, resolve});
     if (!isStuck) node.send(0, request);
   });

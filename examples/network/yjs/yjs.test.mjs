@@ -11,7 +11,6 @@ import * as Y from 'yjs';
 function start(node) {
   const doc = new Y.Doc();
   if (node.kept.saved) Y.applyUpdate(doc, node.kept.saved);
-  // Yjs would draw it from `crypto`, which differs in a replay.
   const newClientID = () => Math.floor(node.random() * 2 ** 32);
   doc.clientID = process.env.MISUSE ? node.id : newClientID();
 

@@ -4,24 +4,30 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import functools
 import math
 import random
+import sys
 import threading
 import time
 from collections import defaultdict
 from collections.abc import Callable, Coroutine, Iterator
 from typing import TYPE_CHECKING, Any
 
+from . import _api_store
 from ._api_copy import copy_of
 from ._api_errors import Outcomes
 from ._api_loop import NodeLoop
 from ._api_node import Node
 from ._api_store import OpenStore, Table, advance
+from ._clocks import simulate_clocks
+from ._replace import rebind, replace
+from ._threads import simulate_threads
+from ._world import EPOCH_S, active
 
 if TYPE_CHECKING:
     from ._api_network import Event, Network
 
-_WALL_CLOCK_START = 1_767_225_600_000
 _TIMER_MS_MAX = 2**31
 _MASK = 0xFFFFFFFF
 
@@ -75,7 +81,7 @@ class Life:
         self.network: Network = host.network
         self.kept: dict[Any, Any] = kept
         self.is_alive: bool = is_alive
-        self.loop: NodeLoop = NodeLoop(self)  # type: ignore[abstract]
+        self.loop: NodeLoop = NodeLoop(self)
         self.store: NodeStore | None = None
         self.on_message: Callable[..., object] | None = None
         self.on_connect: Callable[..., object] | None = None
@@ -87,18 +93,7 @@ class Life:
         if not self.is_alive:
             return lambda: None
         whole = math.ceil(min(ms, _TIMER_MS_MAX)) if ms >= 1 else 1
-        event: Event
-
-        def again() -> object:
-            nonlocal event
-            event = self.network.schedule(self, whole, again)
-            return fire()
-
-        def cancel() -> None:
-            event.is_cancelled = True
-
-        event = self.network.schedule(self, whole, again if repeats else fire)
-        return cancel
+        return self.network.set_timer(self, whole, fire, repeats).cancel
 
 
 def _mix(x: int) -> int:
@@ -120,6 +115,7 @@ class Host:
         self.is_paused = self.keeps_messages = False
         self.skew = 0
         self.drawn_at = self.draws = 0
+        self.seeded: tuple[int, random.Random] | None = None  # a time, and the entropy of that time
 
     def start(self) -> Table:
         """Begins a life, and returns its table. Raises what the user's function raises."""
@@ -132,7 +128,7 @@ class Host:
             starting.add_done_callback(lambda done: done.cancelled() or done.exception())  # it is raised below
             life.loop.drain()
             if not starting.done():
-                raise TypeError("the function that starts a node cannot wait for time or for a message; do that in asyncio.create_task")
+                life.loop.lose("the function that starts a node cannot wait for time or for a message; do that in asyncio.create_task")
             table = starting.result()
         if type(table) is not dict:
             raise TypeError("the function that starts a node has to return its table, such as {'put': ..., 'get': ...}")
@@ -159,7 +155,14 @@ class Host:
         life.loop.end()
 
     def now(self) -> int:
-        return _WALL_CLOCK_START + self.network.clock + self.skew
+        return EPOCH_S * 1000 + self.network.clock + self.skew
+
+    def entropy(self) -> random.Random:
+        """Apart from `random_bits`, so that a library's ids do not shift those."""
+        clock = self.network.clock
+        if not self.seeded or self.seeded[0] != clock:
+            self.seeded = clock, random.Random((clock << 8 | self.id) << 32 | self.network.seed)
+        return self.seeded[1]
 
     def random_bits(self) -> int:
         """64 of them."""
@@ -185,53 +188,41 @@ class Host:
         return bits >> -count % 64
 
 
-class _Running(threading.local):
-    network: Network | None = None
+def _current_host() -> Host:
+    assert isinstance(active.loop, NodeLoop)
+    return active.loop.life.host
 
 
-_running = _Running()
+def _run_in_new_loop(main: Any, **options: Any) -> Any:
+    """A synchronous verb could call asyncio.run in production, but here its node's loop is running."""
+    loop = asyncio._get_running_loop()
+    return loop.run_until_complete(main) if isinstance(loop, NodeLoop) else asyncio.runners.run(main, **options)
 
 
-class _OfNode:
-    """Stands in for a built-in function, and like one does not bind in a class. Whoever keeps it gets the real one outside a node."""
-
-    def __init__(self, real: Callable[..., Any], virtual: Callable[..., Any]) -> None:
-        self.real, self.virtual = real, virtual
-
-    def __call__(self, *arguments: Any) -> Any:
-        network = _running.network
-        return self.virtual(network.current.host, *arguments) if network else self.real(*arguments)
-
-
-def _stand_ins() -> list[tuple[Any, str, _OfNode]]:
-    clocks: dict[str, Callable[[Host], float]] = {"time": lambda host: host.now() / 1000, "time_ns": lambda host: host.now() * 10**6}
-    for name in ("monotonic", "perf_counter"):
-        clocks[name] = lambda host: host.network.clock / 1000
-        clocks[name + "_ns"] = lambda host: host.network.clock * 10**6
+@functools.cache
+def _install() -> None:
+    for kept in rebind([*simulate_threads(), *simulate_clocks(), replace(asyncio, "run", _run_in_new_loop)]):
+        print(f"causalcheck: {kept}, which may cause a false failure", file=sys.stderr)
+    _api_store.real_time = time.time  # for env.now
     # The other functions of `random` are methods of one generator, which call these two.
-    owners = (random, vars(random)["_inst"])
-    return [*((time, name, _OfNode(getattr(time, name), read)) for name, read in clocks.items()),
-            *((owner, name, _OfNode(getattr(owner, name), getattr(Host, name))) for owner in owners for name in ("random", "getrandbits"))]
-
-
-_STAND_INS = _stand_ins()
+    for owner in random, vars(random)["_inst"]:
+        replace(owner, "random", lambda: _current_host().random())
+        replace(owner, "getrandbits", lambda count: _current_host().getrandbits(count))
 
 
 @contextlib.contextmanager
 def globals_of(network: Network) -> Iterator[None]:
-    """Gives the clocks of `time`, the functions of `random` and asyncio's running loop to `network.current`."""
-    loop, state = asyncio._get_running_loop(), random.getstate()
-    replaced = [(owner, name, getattr(owner, name)) for owner, name, _ in _STAND_INS]
-    for owner, name, stand_in in _STAND_INS:
-        setattr(owner, name, stand_in)
+    """Gives the clocks, the random numbers and asyncio's running loop to `network.current`."""
+    _install()
+    loop, hooks, state = asyncio._get_running_loop(), sys.get_asyncgen_hooks(), random.getstate()
     random.seed(network.clock << 32 | network.seed)  # for `from random import random`, which no replacement reaches
-    _running.network = network
+    for host in network.hosts:
+        host.life.loop.thread = threading.current_thread()
     network.enter(network.current)
     try:
         yield
     finally:
-        _running.network = None
-        for owner, name, real in replaced:
-            setattr(owner, name, real)
+        active.loop = None
         random.setstate(state)
+        sys.set_asyncgen_hooks(*hooks)
         asyncio._set_running_loop(loop)

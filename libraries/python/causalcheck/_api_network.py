@@ -5,6 +5,9 @@ from __future__ import annotations
 import asyncio
 import copy
 import functools
+import math
+import sys
+from collections import defaultdict
 from collections.abc import Callable
 from heapq import heappop, heappush
 from typing import Any
@@ -13,11 +16,15 @@ from . import _Caller, _Json
 from ._api_copy import copy_of, text_of
 from ._api_errors import problem_of
 from ._api_host import Host, Life, drive, errors_of_nodes, globals_of
+from ._api_loop import NodeLoop
 from ._api_node import Nodes
 from ._api_store import SKIPPED, Table
+from ._world import active, real_monotonic
 
 _SENDS_TRACED = 20_000
 _STORM_DEPTH, _STORM_SENDS, _STORM_EVENTS = 8, 10_000, 1_000_000
+_SLOW_STORM_SENDS, _SLOW_STORM_GROWTH = 100, 4
+_DEADLINE_SHARE = 0.8
 _Problem = tuple[object, ...]
 
 
@@ -26,6 +33,9 @@ class Event:
 
     host: Host
     is_cancelled = False
+
+    def cancel(self) -> None:
+        self.is_cancelled = True
 
 
 class _Message(Event):
@@ -37,8 +47,8 @@ class _Message(Event):
 class _Timer(Event):
     """Also the news of a connection. It ends with its life."""
 
-    def __init__(self, life: Life, fire: Callable[[], object]) -> None:
-        self.host, self.life, self.fire = life.host, life, fire
+    def __init__(self, life: Life, fire: Callable[[], object], period: int = 0) -> None:
+        self.host, self.life, self.fire, self.period = life.host, life, fire, period
 
 
 class _Call(Event):
@@ -80,6 +90,8 @@ class Network:
         self.current = self.hosts[0].life  # the one whose code is running, or ran last
         self.depth = self.deepest = 0
         self.burst_at = self.burst = 0  # the deep messages of one millisecond
+        self.sends_by_depth: defaultdict[int, int] = defaultdict(int)
+        self.deadline = math.inf
         self.shortest = self.longest = 0  # of the timers
         self.until, self.awaited, self.left = "", 0, 1  # of the current `run` step, which ends when `left` is 0 or less
         self.open: dict[int, _Call] = {}
@@ -87,15 +99,17 @@ class Network:
         self.moved: dict[str, tuple[int, int]] = {}  # by client: its node, and how often it has moved
         self.tokens: dict[str, object] = {}
         self.told = _nothing_told()
-        self.verdict: _Json = {}  # a failure or a storm, which ends the run
+        self.verdict: _Json = {}  # a failure, a storm, or why control is lost; each ends the run
 
     def begin(self) -> Table:
         """Starts the nodes, and returns the table of node 0. Raises what they raise."""
         with globals_of(self):
             return [host.start() for host in self.hosts][0]
 
-    def perform(self, steps: list[list[Any]]) -> _Json:
-        """The `api` of the response to these steps."""
+    def perform(self, steps: list[list[Any]], deadline_ms: float) -> _Json:
+        """The fields of the response to these steps."""
+        self.deadline = real_monotonic() + _DEADLINE_SHARE * deadline_ms / 1000
+        NodeLoop.blocked_s = _DEADLINE_SHARE * deadline_ms / 1000
         with globals_of(self):
             for name, *arguments in steps:
                 if self.verdict:
@@ -105,7 +119,9 @@ class Network:
                     self.told["at"] += self.tick, self.clock
                 _STEPS[name](self, *arguments)
         told, self.told = self.told, _nothing_told()
-        return {**told, **self.verdict, "now": [self.tick, self.clock], "timers": [self.shortest, self.longest], "depth": self.deepest}
+        if "lost" in self.verdict:
+            return {"outcome": "info", "text": self.verdict["lost"]}
+        return {"api": {**told, **self.verdict, "now": [self.tick, self.clock], "timers": [self.shortest, self.longest], "depth": self.deepest}}
 
     def close(self) -> None:
         with globals_of(self):
@@ -116,7 +132,9 @@ class Network:
     def enter(self, life: Life) -> None:
         """Comes before any code of the user."""
         self.current = life
-        asyncio._set_running_loop(life.loop)
+        loop = active.loop = life.loop
+        asyncio._set_running_loop(loop)
+        sys.set_asyncgen_hooks(None, loop.close_generator)
 
     def fail(self, host: Host, error: BaseException, kind: str = "") -> None:
         if "failure" not in self.verdict:
@@ -126,12 +144,12 @@ class Network:
         self.scheduled += 1
         heappush(self.queue, (due, self.scheduled, event))
 
-    def schedule(self, life: Life, ms: int, fire: Callable[[], object]) -> Event:
+    def set_timer(self, life: Life, ms: int, fire: Callable[[], object], repeats: bool) -> Event:
         if ms < self.shortest or not self.shortest:
             self.shortest = ms
         if ms > self.longest:
             self.longest = ms
-        timer = _Timer(life, fire)
+        timer = _Timer(life, fire, ms if repeats else 0)
         self._add(self.clock + ms, timer)
         if len(self.queue) >= _STORM_EVENTS:
             self.verdict.setdefault("storm", life.host.id)
@@ -154,6 +172,7 @@ class Network:
             self._post(link.floor, message)
         else:
             self._add(self.clock + 1, message)
+        self.sends_by_depth[message.depth] += 1
         if message.depth >= _STORM_DEPTH:
             self.burst_at, self.burst = self.clock, self.burst + 1 if self.burst_at == self.clock else 1
         if self.burst > _STORM_SENDS or len(self.queue) >= _STORM_EVENTS:
@@ -203,16 +222,28 @@ class Network:
             host = event.host
             if host.life.is_alive and not host.is_paused:
                 self._run_event(host.life, event)
+                if real_monotonic() > self.deadline and not verdict:
+                    self._give_up()
             elif host.is_paused or (host.keeps_messages and type(event) is _Message):
                 host.inbox.append(entry)
             elif type(event) is _Call:
                 self._end(event, None, ("rejected", f"n{host.id} is down"))
         self.until = ""
 
+    def _give_up(self) -> None:
+        """With slow handlers, a storm reaches the request's deadline before its limit."""
+        sends, depth = self.sends_by_depth, max(self.sends_by_depth, default=0)
+        if depth >= _STORM_DEPTH and max(sends[depth], sends[depth - 1]) >= max(_SLOW_STORM_SENDS, _SLOW_STORM_GROWTH * sends[depth // 2]):
+            self.verdict["storm"] = self.current.host.id
+        else:
+            self.verdict["lost"] = "the handlers of the nodes return, but together they need longer than --call-timeout"
+
     def _run_event(self, life: Life, event: Any) -> None:
         if life is not self.current:
             self.enter(life)
         loop, kind = life.loop, type(event)
+        if kind is _Timer and event.period:
+            self._add(self.clock + event.period, event)
         try:
             if kind is _Call:
                 self._make(life, event)

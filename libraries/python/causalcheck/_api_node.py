@@ -25,7 +25,7 @@ class Nodes:
 class Node:
     """What one node of a simulated network gets at each start. Handlers and timers may be coroutine functions.
 
-    While the node runs, asyncio's event loop, the clocks of `time` and the functions of `random` are its own.
+    While the node runs, asyncio's event loop, the clocks, executors and random numbers are its own.
     """
 
     __slots__ = ("_life", "id", "peers")

@@ -1,4 +1,4 @@
-"""The clocks and random numbers of a simulation. Clocks are replaced on import, and stay real until it begins."""
+"""The clocks and random numbers of `simulate` and of nodes. Clocks are replaced on import, and stay real outside a simulation."""
 
 from __future__ import annotations
 
@@ -15,15 +15,12 @@ from collections.abc import Callable
 from typing import Any
 
 from ._replace import Replacement, replace, set_in_builtin_class
-from ._world import RESTARTED, UPTIME_S, Loop, is_standard, owner, real_monotonic, real_sleep
+from ._world import EPOCH_S, RESTARTED, UPTIME_S, Loop, active, is_standard, our_loop, owner, real_monotonic, real_sleep
 
-_EPOCH_S = 1_767_225_600  # 2026: a date in the future would expire the user's data
 _MONOTONIC_IDS = ("CLOCK_MONOTONIC", "CLOCK_MONOTONIC_RAW", "CLOCK_BOOTTIME")
 
 real_time_ns = time.time_ns
 _real_urandom = os.urandom
-_entropy = random.Random(0)
-_loop: Loop | None = None
 
 
 class _OutsideThread(threading.local):
@@ -35,14 +32,10 @@ class _OutsideThread(threading.local):
 _thread = _OutsideThread()
 
 
-def _our_loop() -> Loop | None:
-    return _loop if _loop and _loop.is_ours() else None
-
-
 def _uptime_ns() -> int:
-    if loop := _our_loop():
+    if loop := our_loop():
         return loop.monotonic_ns()
-    return max(_loop.monotonic_ns() if _loop else UPTIME_S * 10**9, _thread.awake_ns)
+    return max(active.loop.monotonic_ns() if active.loop else UPTIME_S * 10**9, _thread.awake_ns)
 
 
 def _measures_a_real_wait() -> bool:
@@ -52,7 +45,7 @@ def _measures_a_real_wait() -> bool:
         frame = frame.f_back
     if frame.f_globals.get("__package__") == "multiprocessing":
         return True
-    return not _our_loop() and (is_standard(frame.f_code.co_filename) or asyncio._get_running_loop() is not None)
+    return not our_loop() and (is_standard(frame.f_code.co_filename) or asyncio._get_running_loop() is not None)
 
 
 def _monotonic_ns() -> int:
@@ -61,15 +54,17 @@ def _monotonic_ns() -> int:
 
 def true_time_ns() -> int:
     """The time without any client's skew."""
-    return (_EPOCH_S - UPTIME_S) * 10**9 + _uptime_ns() if Replacement.is_on else real_time_ns()
+    return (EPOCH_S - UPTIME_S) * 10**9 + _uptime_ns() if Replacement.is_on else real_time_ns()
 
 
 def _time_ns() -> int:
-    return true_time_ns() + (_loop.skews_ms.get(owner.get()[0], 0) * 10**6 if _loop else 0)
+    if loop := our_loop():
+        return loop.time_ns()
+    return true_time_ns() + (active.loop.skews_ms.get(owner.get()[0], 0) * 10**6 if isinstance(active.loop, Loop) else 0)
 
 
 def _sleep(seconds: float) -> None:
-    if loop := _our_loop():
+    if loop := our_loop():
         loop.sleep(seconds)
     else:
         _thread.awake_ns = _uptime_ns() + round(seconds * 1e9)
@@ -84,7 +79,7 @@ def _clock_gettime_ns(clock: int) -> int:
 
 
 def _in_seconds(read: Callable[..., int]) -> Callable[..., float]:
-    return lambda *arguments: read(*arguments) / 1e9
+    return lambda *arguments: read(*arguments) / (active.loop or Loop).ns_per_s
 
 
 def _with_default(name: str, position: int, now: Callable[[], object]) -> Replacement:
@@ -115,7 +110,7 @@ def _replace_date_method(kind: type, name: str, virtual: Callable[..., Any]) -> 
     real = vars(kind)[name]
 
     def method(cls: type, /, *arguments: Any, **options: Any) -> Any:
-        return (virtual if Replacement.is_on else real)(cls, *arguments, **options)
+        return (virtual if Replacement.is_on or our_loop() else real)(cls, *arguments, **options)
 
     method.__name__ = method.__qualname__ = name
     set_in_builtin_class(kind, name, classmethod(method))
@@ -137,21 +132,20 @@ _replace_date_method(datetime.datetime, "utcnow", lambda cls: cls.now(datetime.t
 Replacement.is_on = os.environ.pop(RESTARTED, None) is not None
 
 
-def simulate_clocks(loop: Loop) -> list[Replacement]:
-    """Makes the clocks and random numbers those of `loop`. Returns all that has been replaced."""
-    global _loop
-    _loop, Replacement.is_on = loop, True
-    urandom = replace(os, "urandom", lambda size: _entropy.randbytes(size) if loop.is_ours() else _real_urandom(size))
+def simulate_clocks() -> list[Replacement]:
+    """Makes the clocks and random numbers those of the active loop. Returns all that has been replaced."""
+    urandom = replace(os, "urandom", lambda size: loop.entropy().randbytes(size) if (loop := our_loop()) else _real_urandom(size))
     vars(random)["_urandom"] = urandom
     seed = random.Random.seed
 
     def seed_from_run(self: random.Random, a: Any = None, version: int = 2) -> None:
-        seed(self, _entropy.getrandbits(64) if a is None else a, version)
+        loop = active.loop if Replacement.is_on else our_loop()
+        seed(self, loop.entropy().getrandbits(64) if a is None and loop else a, version)
 
     random.Random.seed = seed_from_run  # type: ignore[assignment]
     return [*_replacements, *_bound_date_methods(), urandom]
 
 
-def seed_run(seed: str) -> None:
+def seed_run(loop: Loop, seed: str) -> None:
     random.seed(seed)
-    _entropy.seed(f"entropy {seed}")
+    loop.random.seed(f"entropy {seed}")

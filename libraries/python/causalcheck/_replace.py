@@ -11,20 +11,20 @@ import types
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from ._world import is_standard
+from ._world import is_standard, our_loop
 
 
 class Replacement:
-    """Calls `real` until the simulation is on. Like a built-in function, it does not bind as a member of a class."""
+    """Calls `real` outside a simulation. Like a built-in function, it does not bind as a member of a class."""
 
     __slots__ = ("real", "virtual")
-    is_on = False
+    is_on = False  # for all threads, and not only for those of the active loop
 
     def __init__(self, real: Any, virtual: Callable[..., Any]) -> None:
         self.real, self.virtual = real, virtual
 
     def __call__(self, *arguments: Any, **options: Any) -> Any:
-        return (self.virtual if Replacement.is_on else self.real)(*arguments, **options)
+        return (self.virtual if Replacement.is_on or our_loop() else self.real)(*arguments, **options)
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self.real, name)

@@ -21,9 +21,9 @@ from . import _Adapter, _Caller, _has, _is_async, _take_requests
 from ._api_errors import stack_of
 from ._clocks import seed_run, simulate_clocks
 from ._files import FileTimes
-from ._replace import rebind
+from ._replace import Replacement, rebind
 from ._threads import for_running_loop, simulate_threads
-from ._world import Loop, Task, current_worker, owner, real_monotonic
+from ._world import Loop, Task, active, current_worker, owner, real_monotonic
 
 _Json = dict[str, Any]
 _FREE_PASSES = 1000
@@ -134,8 +134,8 @@ class Runs:
         Runs.current = self
         os.dup2(2, 1)
         sys.stdout = sys.stderr
-        simulate_threads(self.loop)
-        for kept in rebind([*simulate_clocks(self.loop), *self.file_times.install()]):
+        active.loop, Replacement.is_on = self.loop, True
+        for kept in rebind([*simulate_threads(), *simulate_clocks(), *self.file_times.install()]):
             self.warn(f"{kept}, which may cause a false failure. Import causalcheck.simulation before the store")
         asyncio.set_event_loop(self.loop)
         control = self.serve()
@@ -257,7 +257,7 @@ class Runs:
         self.loop.begin_run()
         self.loop.set_exception_handler(self.note_exception)
         self.file_times.begin_run()
-        seed_run(line["seed"])
+        seed_run(self.loop, line["seed"])
         self.has_faults = False
         self.loop.is_debugged = line["debug"]
         self.responses = io.StringIO()

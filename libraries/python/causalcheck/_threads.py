@@ -11,7 +11,8 @@ import threading
 from collections.abc import Callable
 from typing import Any
 
-from ._world import BLOCKED_S, TURNS_PER_STEP, Loop, OrderedLoop, Pool, current_worker, place_of, real_monotonic
+from ._replace import Replacement, replace
+from ._world import BLOCKED_S, TURNS_PER_STEP, OrderedLoop, Pool, VirtualLoop, Worker, current_worker, our_loop, place_of, real_monotonic
 
 _REAL_POLL_S = 0.05
 
@@ -27,7 +28,7 @@ _thread = _ThreadState()
 class _Signal:
     """A wait in virtual time that any thread can end. It also serves as a waiter of a threading.Condition."""
 
-    def __init__(self, loop: Loop) -> None:
+    def __init__(self, loop: VirtualLoop) -> None:
         self.loop = loop
         self.future = loop.create_future()
         self.unset = threading.Lock()
@@ -76,7 +77,7 @@ class _Signal:
 class _InnerSelector(selectors.DefaultSelector):
     """In a Worker it waits in virtual time, while the simulation goes on."""
 
-    outer: Loop
+    outer: VirtualLoop
     signal: _Signal | None = None
     turns = 0
 
@@ -97,10 +98,10 @@ class _InnerSelector(selectors.DefaultSelector):
         return super().select(0)
 
 
-class _InnerLoop(OrderedLoop):
+class _InnerLoop(OrderedLoop, asyncio.SelectorEventLoop):
     """A loop that the store makes for itself, as asyncio.run in a plain method does."""
 
-    def __init__(self, outer: Loop) -> None:
+    def __init__(self, outer: VirtualLoop) -> None:
         self.selector = _InnerSelector()
         self.selector.outer = outer
         super().__init__(self.selector)
@@ -137,14 +138,22 @@ def for_running_loop(future: asyncio.Future[Any]) -> asyncio.Future[Any]:
     return copy
 
 
-def simulate_threads(loop: Loop) -> None:
+def _as_completed(fs: Any, **options: Any) -> Any:
+    """asyncio would start the coroutines in the order of their addresses."""
+    if asyncio._get_running_loop() and not asyncio.isfuture(fs):
+        fs = [asyncio.ensure_future(one) for one in dict.fromkeys(fs)]
+    return asyncio.tasks.as_completed(fs, **options)
+
+
+def simulate_threads() -> list[Replacement]:
     """Runs the jobs of each ThreadPoolExecutor in Workers, and gives new event loops virtual time."""
     executors: Any = concurrent.futures.ThreadPoolExecutor
     real_submit, real_shutdown, real_new_loop = executors.submit, executors.shutdown, asyncio.new_event_loop
     real_wait, real_start = threading.Condition.wait, threading.Thread.start
 
     def submit(executor: Any, function: Callable[..., Any], /, *arguments: Any, **options: Any) -> Any:
-        if not loop.is_ours() or executor._shutdown:
+        loop = our_loop()
+        if not loop or executor._shutdown:
             return real_submit(executor, function, *arguments, **options)
         future: concurrent.futures.Future[Any] = concurrent.futures.Future()
         Pool.of(loop, executor).add(lambda: function(*arguments, **options), future)
@@ -152,20 +161,22 @@ def simulate_threads(loop: Loop) -> None:
 
     def shutdown(executor: Any, wait: bool = True, *, cancel_futures: bool = False) -> None:
         real_shutdown(executor, wait, cancel_futures=cancel_futures)
-        pool = loop.pools.get(executor) if loop.is_ours() else None
+        loop = our_loop()
+        pool = loop.pools.get(executor) if loop else None
         while pool and cancel_futures and pool.waiting:
             pool.waiting.popleft().future.cancel()
         while pool and wait and (pool.running or pool.waiting):
-            pool.on_empty.append((signal := _Signal(loop)).release)
+            pool.on_empty.append((signal := _Signal(pool.loop)).release)
             signal.wait_for_jobs(None)
 
-    def has_submitted_jobs() -> bool:
+    def has_submitted_jobs(loop: VirtualLoop) -> bool:
         jobs = [worker.job for worker in loop.busy] + [job for pool in loop.pools.values() for job in pool.waiting]
         return any(job and isinstance(job.future, concurrent.futures.Future) for job in jobs)
 
     # Future.result, concurrent.futures.wait, Event, Semaphore and Queue all wait here.
     def wait(condition: Any, timeout: float | None = None) -> bool:
-        if _thread.starts_a_thread or not (loop.is_ours() and has_submitted_jobs() and condition._is_owned()):
+        loop = our_loop()
+        if _thread.starts_a_thread or not (loop and (has_submitted_jobs(loop) or not loop.allows_threads) and condition._is_owned()):
             return real_wait(condition, timeout)
         signal = _Signal(loop)
         condition._waiters.append(signal)
@@ -180,6 +191,10 @@ def simulate_threads(loop: Loop) -> None:
                 condition._waiters.remove(signal)
 
     def start(thread: threading.Thread) -> None:
+        loop = our_loop()
+        if loop and not loop.allows_threads and not isinstance(thread, Worker):
+            with contextlib.suppress(Exception):  # the run is lost, but a node that starts still has to return its table
+                loop.on_lost(f"it starts a thread at {place_of(threading.current_thread())}")
         _thread.starts_a_thread = True
         try:
             real_start(thread)
@@ -187,7 +202,7 @@ def simulate_threads(loop: Loop) -> None:
             _thread.starts_a_thread = False
 
     def new_event_loop() -> asyncio.AbstractEventLoop:
-        return _InnerLoop(loop) if loop.is_ours() else real_new_loop()
+        return _InnerLoop(loop) if (loop := our_loop()) else real_new_loop()
 
     def clock_of_timeouts() -> float:
         return real_monotonic() + _thread.skipped_s
@@ -203,3 +218,4 @@ def simulate_threads(loop: Loop) -> None:
         (asyncio.events, "new_event_loop", new_event_loop),
     ):
         setattr(holder, name, replacement)
+    return [replace(asyncio, "as_completed", _as_completed)]

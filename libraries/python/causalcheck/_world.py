@@ -1,4 +1,4 @@
-"""The event loop of a simulation, and the threads that take turns with it."""
+"""Event loops on virtual time, and the threads that take turns with them."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ import contextvars
 import itertools
 import math
 import os
+import random
 import selectors
 import sys
 import threading
@@ -20,6 +21,7 @@ from collections.abc import Callable, Coroutine
 from dataclasses import dataclass
 from typing import Any
 
+EPOCH_S = 1_767_225_600  # 2026: a date in the future would expire the user's data
 UPTIME_S = 1000  # when a run begins
 TURNS_PER_STEP = 1000  # a loop that is never idle spins, and waits for time to pass
 BLOCKED_S = 10
@@ -72,7 +74,7 @@ class Job:
                 future.set_result(result)
         except (Abandoned, asyncio.CancelledError):
             future.cancel()
-        except Exception as error:
+        except BaseException as error:
             if not future.done():
                 future.set_exception(error)
 
@@ -109,10 +111,10 @@ class Worker(threading.Thread):
         self.loop.last_resumed = self
         self.go.release()
         # Twice, because the process may have been suspended.
-        patience = -1 if self.loop.is_debugged else BLOCKED_S / 2
+        patience = -1 if self.loop.is_debugged else self.loop.blocked_s / 2
         if not self.back.acquire(timeout=patience) and not self.back.acquire(timeout=patience):
             place = place_of(self.loop.last_resumed)
-            self.loop.on_lost(f"a thread blocks at {place}. Do not hold a lock of `threading` across a gated call")
+            self.loop.on_lost(f"a thread blocks at {place}. Do not hold a lock of `threading` across a gated call or a sleep")
 
     def wait(self, future: asyncio.Future[Any]) -> Any:
         if not self.is_abandoned:
@@ -133,7 +135,7 @@ def current_worker() -> Worker | None:
 class Pool:
     """The threads of one executor. Jobs start in the order of their arrival, and at most `size` are under way."""
 
-    def __init__(self, loop: Loop, size: float = math.inf, initializer: Callable[[], object] = int) -> None:
+    def __init__(self, loop: VirtualLoop, size: float = math.inf, initializer: Callable[[], object] = int) -> None:
         self.loop = loop
         self.size = size
         self.initializer = initializer
@@ -144,7 +146,7 @@ class Pool:
         self.on_empty: list[Callable[[], None]] = []
 
     @classmethod
-    def of(cls, loop: Loop, executor: Any) -> Pool:
+    def of(cls, loop: VirtualLoop, executor: Any) -> Pool:
         def initialize() -> None:
             if hasattr(executor, "_create_worker_context"):  # from Python 3.14 on
                 executor._create_worker_context().initialize()
@@ -205,11 +207,11 @@ class Task(asyncio.Task):  # type: ignore[type-arg]
         return self.number
 
 
-class OrderedLoop(asyncio.SelectorEventLoop):
+class OrderedLoop(asyncio.BaseEventLoop):
     """An event loop whose tasks are of the class Task."""
 
-    def __init__(self, selector: selectors.BaseSelector) -> None:
-        super().__init__(selector)
+    def __init__(self, *selector: selectors.BaseSelector) -> None:
+        super().__init__(*selector)
         self.set_debug(False)
         self.forget_tasks()
 
@@ -222,6 +224,93 @@ class OrderedLoop(asyncio.SelectorEventLoop):
         if factory is not None and factory is getattr(asyncio, "eager_task_factory", None):
             factory = vars(asyncio)["create_eager_task_factory"](Task)
         super().set_task_factory(factory or (lambda loop, coroutine, **options: Task(coroutine, loop=loop, **options)))
+
+
+class VirtualLoop(OrderedLoop):
+    """What `simulate` and the nodes of a network share. The replaced clocks, random numbers and executors ask `active.loop`.
+
+    `on_lost` is told what the code does that cannot be simulated, and does not return.
+    """
+
+    blocked_s: float = BLOCKED_S
+    ns_per_s: float = 1e9
+    allows_threads = True
+    is_debugged = is_forked = has_ended = False
+    is_blocked = False  # a coroutine waits for a job without `await`
+
+    def __init__(self, on_lost: Callable[[str], None], *selector: selectors.BaseSelector) -> None:
+        self.on_lost = on_lost
+        self.shared_pool = Pool(self)  # of the adapter, and the default executor unless the store sets one
+        self.pools: dict[object, Pool] = {}  # by executor
+        self.busy: list[Worker] = []
+        self.thread = self.last_resumed = threading.current_thread()
+        super().__init__(*selector)
+
+    def time_ns(self) -> int:
+        raise NotImplementedError
+
+    def monotonic_ns(self) -> int:
+        raise NotImplementedError
+
+    def entropy(self) -> random.Random:
+        """The source of os.urandom."""
+        raise NotImplementedError
+
+    def block(self, seconds: float) -> None:
+        """time.sleep, while nothing else can run."""
+        raise NotImplementedError
+
+    def outside(self) -> str:
+        return ""
+
+    def is_ours(self) -> bool:
+        return not (self.is_forked or self.has_ended) and (threading.current_thread() is self.thread or current_worker() is not None)
+
+    def sleep(self, seconds: float) -> None:
+        if (worker := current_worker()) and not self.is_blocked:
+            worker.wait(self.own_task(asyncio.sleep(seconds)))
+        else:
+            self.block(seconds)
+
+    def own_task(self, coroutine: Coroutine[Any, Any, Any]) -> Task:
+        """A task that bypasses the store's task factory, which might start it at once and in a Worker."""
+        return Task(coroutine, loop=self)
+
+    def in_worker(self, function: Callable[[], Any], pool: Pool | None = None) -> asyncio.Future[Any]:
+        future = self.create_future()
+        (pool or self.shared_pool).add(function, future)
+        return future
+
+    def run_in_executor(self, executor: Any, func: Callable[..., Any], *args: Any) -> asyncio.Future[Any]:
+        executor = executor or vars(self)["_default_executor"]
+        if executor is None:
+            return self.in_worker(lambda: func(*args))
+        # An executor with a `submit` of its own decides for itself where its jobs run.
+        defined_in = getattr(executor.submit, "__module__", "")
+        is_plain = defined_in in ("concurrent.futures.process", f"{__package__}._threads")
+        if not is_plain or getattr(executor, "_shutdown", False):
+            return asyncio.wrap_future(executor.submit(func, *args), loop=self)
+        return self.in_worker(lambda: func(*args), Pool.of(self, executor))
+
+    def abandon_jobs(self) -> None:
+        for pool in self.pools.values():
+            pool.waiting.clear()
+        for worker in list(self.busy):
+            worker.is_abandoned = True
+            worker.resume()
+
+
+class _Active:
+    loop: VirtualLoop | None = None
+
+
+active = _Active()
+
+
+def our_loop() -> VirtualLoop | None:
+    """The loop for which the calling thread works."""
+    loop = active.loop
+    return loop if loop and loop.is_ours() else None
 
 
 class _Selector(selectors.DefaultSelector):
@@ -245,11 +334,8 @@ class _Selector(selectors.DefaultSelector):
         return super().select(timeout)
 
 
-class Loop(OrderedLoop):
-    """An event loop on virtual time. It calls `on_idle` when it has nothing to do.
-
-    `on_lost` is told why a thread blocks where the simulation cannot see it, and does not return.
-    """
+class Loop(VirtualLoop, asyncio.SelectorEventLoop):
+    """The event loop of `simulate`. It calls `on_idle` when it has nothing to do."""
 
     def __init__(self, on_lost: Callable[[str], None]) -> None:
         self.now_us = 0
@@ -257,18 +343,12 @@ class Loop(OrderedLoop):
         self.timer_us: int | None = None
         self.skews_ms: dict[str, int] = {}
         self.timers: list[asyncio.TimerHandle] = []
-        self.shared_pool = Pool(self)  # of the adapter, and the default executor unless the store sets one
-        self.pools: dict[object, Pool] = {}  # by executor
-        self.busy: list[Worker] = []
-        self.is_debugged = self.is_forked = self.has_ended = False
-        self.is_blocked = False  # a coroutine waits for a job without `await`
+        self.random = random.Random(0)
         self.on_idle: Callable[[], None] = lambda: None
-        self.on_lost = on_lost
         self.real_events: list[tuple[selectors.SelectorKey, int]] = []
-        self.thread = self.last_resumed = threading.current_thread()
         self.selector = _Selector()
         self.selector.loop = self
-        super().__init__(self.selector)
+        super().__init__(on_lost, self.selector)
         os.register_at_fork(after_in_child=lambda: setattr(self, "is_forked", True))
 
     def time(self) -> float:
@@ -277,26 +357,6 @@ class Loop(OrderedLoop):
     def call_at(self, *arguments: Any, **options: Any) -> asyncio.TimerHandle:
         self.timers.append(super().call_at(*arguments, **options))
         return self.timers[-1]
-
-    def own_task(self, coroutine: Coroutine[Any, Any, Any]) -> Task:
-        """A task that bypasses the store's task factory, which might start it at once and in a Worker."""
-        return Task(coroutine, loop=self)
-
-    def in_worker(self, function: Callable[[], Any], pool: Pool | None = None) -> asyncio.Future[Any]:
-        future = self.create_future()
-        (pool or self.shared_pool).add(function, future)
-        return future
-
-    def run_in_executor(self, executor: Any, func: Callable[..., Any], *args: Any) -> asyncio.Future[Any]:
-        executor = executor or vars(self)["_default_executor"]
-        if executor is None:
-            return self.in_worker(lambda: func(*args))
-        # An executor with a `submit` of its own decides for itself where its jobs run.
-        defined_in = getattr(executor.submit, "__module__", "")
-        is_plain = defined_in in ("concurrent.futures.process", f"{__package__}._threads")
-        if not is_plain or getattr(executor, "_shutdown", False):
-            return asyncio.wrap_future(executor.submit(func, *args), loop=self)
-        return self.in_worker(lambda: func(*args), Pool.of(self, executor))
 
     def outside(self) -> str:
         """What may do something that the simulation does not control; empty if there is nothing."""
@@ -317,11 +377,7 @@ class Loop(OrderedLoop):
         return bool(self.real_events)
 
     def cancel_all(self) -> None:
-        for pool in self.pools.values():
-            pool.waiting.clear()
-        for worker in list(self.busy):
-            worker.is_abandoned = True
-            worker.resume()
+        self.abandon_jobs()
         for task in sorted(asyncio.all_tasks(self), key=hash):
             task.cancel()
         while self.timers:
@@ -335,16 +391,16 @@ class Loop(OrderedLoop):
         while self.pools:
             self.pools.popitem()[1].end_idle_threads()
 
-    def is_ours(self) -> bool:
-        return not (self.is_forked or self.has_ended) and (threading.current_thread() is self.thread or current_worker() is not None)
+    def time_ns(self) -> int:
+        return (EPOCH_S - UPTIME_S) * 10**9 + self.monotonic_ns() + self.skews_ms.get(owner.get()[0], 0) * 10**6
+
+    def entropy(self) -> random.Random:
+        return self.random
 
     def monotonic_ns(self) -> int:
         return UPTIME_S * 10**9 + (self.now_us + self.slept_us) * 1000
 
-    def sleep(self, seconds: float) -> None:
-        if (worker := current_worker()) and not self.is_blocked:
-            worker.wait(self.own_task(asyncio.sleep(seconds)))
-            return
+    def block(self, seconds: float) -> None:
         self.slept_us += round(seconds * 1e6)
         if self.outside():  # the caller may be polling it
             real_sleep(seconds)

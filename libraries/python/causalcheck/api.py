@@ -317,7 +317,7 @@ class _ApiAdapter(_Adapter):
             self.mounted = request.get("folder")
             return {}
         if op == "network" and self.network:
-            return {"api": self.network.perform(request["steps"])}
+            return self.network.perform(request["steps"], request["deadline_ms"])
         if op not in ("calls", "model") or store is None:
             return super().perform(request, key)
         if op == "model":
