@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "checker/error_facts.h"
+#include "checker/visible.h"
 #include "harness/backend.h"
 #include "harness/store/table/store_error.h"
 #include "harness/support/secrets.h"
