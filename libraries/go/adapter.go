@@ -201,7 +201,10 @@ func (a *adapter) reset(r *request) (_ object, err error) {
 	if r.API != nil {
 		// With a prefix the store has other data, which a moved clock could expire.
 		env.chosen, env.movesClock = r.API.Options, a.options.Clock && r.API.Prefix == ""
-		env.seed, env.traces = r.API.Seed, r.API.Trace
+		env.seed, env.traces, env.marks = r.API.Seed, r.API.Trace, r.API.Marks
+	}
+	if env.marks {
+		markOutput("open")
 	}
 	if a.options.Folder {
 		env.Folder = a.mounted
@@ -212,6 +215,9 @@ func (a *adapter) reset(r *request) (_ object, err error) {
 	}
 	return object{"api": a.store.offer(), "text": a.warning}, nil
 }
+
+// markOutput tells CausalCheck whose output follows.
+func markOutput(mark string) { fmt.Fprintf(os.Stderr, "\x1ecausalcheck %s\n", mark) }
 
 func (a *adapter) endRun() {
 	a.written.Range(func(key, _ any) bool {

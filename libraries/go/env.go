@@ -21,6 +21,7 @@ type Env struct {
 	nodes  *nodeSet // set by Nodes
 	seed   uint32
 	traces bool
+	marks  bool
 }
 
 // Now returns the time on the clock that the test moves if Options.Clock is set.

@@ -51,6 +51,7 @@ type condition struct {
 type networkResponse struct {
 	At       []int64    `json:"at"`
 	Ended    [][]any    `json:"ended"`
+	Passed   [][3]int64 `json:"passed,omitempty"`
 	Hits     []int      `json:"hits"`
 	Now      [2]int64   `json:"now"`
 	Timers   [2]int64   `json:"timers"`
@@ -62,6 +63,7 @@ type networkResponse struct {
 }
 
 func (r *networkResponse) clearLists() {
+	r.Passed = nil
 	r.At, r.Ended, r.Hits, r.Sends, r.Receipts = []int64{}, [][]any{}, []int{}, [][]any{}, [][3]int64{}
 }
 
@@ -232,8 +234,15 @@ func (n *network) isMet() bool {
 	return n.until.what != "" && n.until.left <= 0
 }
 
+func (n *network) mark(node *nodeState) {
+	if n.env.marks {
+		markOutput(fmt.Sprintf("node %d %d %d", n.tick, n.clock, node.id))
+	}
+}
+
 func (n *network) runEvent(e *event) {
 	node, l := e.node, e.node.life
+	n.mark(node)
 	switch {
 	case e.isCancelled || (e.life != nil && !e.life.isAlive) || (e.call != nil && e.call.hasEnded):
 		return
@@ -280,6 +289,7 @@ func (n *network) resume(node *nodeState) {
 }
 
 func (n *network) crash(node *nodeState, keepsMessages bool) {
+	n.mark(node)
 	node.life.die()
 	inbox := node.inbox
 	node.isPaused, node.keepsMessages, node.inbox = false, keepsMessages, nil

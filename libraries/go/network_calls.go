@@ -104,6 +104,7 @@ func (n *network) endFinished() {
 func (n *network) endCall(c *networkCall, result any, problem []any) {
 	if c.tries--; problem != nil && problem[0] == "rejected" && c.tries > 0 {
 		c.node = n.nodeAfter(c.node)
+		n.told.Passed = append(n.told.Passed, [3]int64{int64(c.number), n.tick, int64(c.node.id)})
 		n.queue.add(&event{due: n.clock, node: c.node, call: c})
 		return
 	}

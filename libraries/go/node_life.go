@@ -69,6 +69,7 @@ func (l *life) guard(code func()) {
 func (l *life) spawn(code func()) { l.network.scheduler.spawn(l, code) }
 
 func (n *network) start(node *nodeState) {
+	n.mark(node)
 	l := &life{network: n, node: node, isAlive: true}
 	l.context, l.cancel = context.WithCancel(context.Background())
 	node.life = l

@@ -45,6 +45,7 @@ type request struct {
 		Prefix  string
 		Seed    uint32
 		Trace   bool
+		Marks   bool
 	}
 }
 

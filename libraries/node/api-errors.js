@@ -153,4 +153,9 @@ const strays = {
   },
 };
 
-module.exports = {Skip, errorFields, factsOf, failsTest, isFromRunner, problemOf, stackOf, strays, userFrames};
+const {writeSync} = fs;  // a simulation replaces it
+
+/** Tells CausalCheck whose output follows. @param {string} mark */
+const markOutput = (mark) => writeSync(2, `\x1ecausalcheck ${mark}\n`);
+
+module.exports = {markOutput, Skip, errorFields, factsOf, failsTest, isFromRunner, problemOf, stackOf, strays, userFrames};

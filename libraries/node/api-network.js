@@ -3,7 +3,7 @@
 
 const {AsyncResource} = require('node:async_hooks');
 const {inspect} = require('node:util');
-const {problemOf, strays} = require('./api-errors.js');
+const {markOutput, problemOf, strays} = require('./api-errors.js');
 const idle = require('./api-idle.js');
 const {NodeState, deepCopy} = require('./api-node.js');
 const {UNTRACKED, EventQueue, real, resetRuntime, runtime} = require('./api-runtime.js');
@@ -44,6 +44,7 @@ class Network {
   table;
   #tick = 0;
   #traces = false;
+  #marks = false;
   #sends = 0;
   #depth = 0;
   #deepest = 0;
@@ -70,7 +71,7 @@ class Network {
   #told = Network.#nothingTold();
 
   static #nothingTold() {
-    return {at: [], ended: [], hits: [], sends: [], receipts: [], failure: undefined, storm: undefined};
+    return {at: [], ended: [], passed: [], hits: [], sends: [], receipts: [], failure: undefined, storm: undefined};
   }
 
   /** @param {number} count @param {(node: any) => any} start @param {object} [contract] */
@@ -86,10 +87,11 @@ class Network {
     this.links = this.nodes.map(() => this.nodes.map(() => ({floor: 0, delayed: [], connection: 0, known: 0})));
   }
 
-  /** Starts the nodes. Throws what they throw. @param {{seed?: number, trace?: boolean}} run */
-  async startNodes({seed = 0, trace = false}) {
+  /** Starts the nodes. Throws what they throw. @param {{seed?: number, trace?: boolean, marks?: boolean}} run */
+  async startNodes({seed = 0, trace = false, marks = false}) {
     this.seed = seed;
     this.#traces = trace;
+    this.#marks = marks;
     idle.watch();
     await this.#simulate(async () => {
       for (const node of this.nodes) await this.#start(node);
@@ -147,6 +149,7 @@ class Network {
 
   /** Comes before any code of the user. @param {NodeState} node */
   #enter(node) {
+    if (this.#marks) markOutput(`node ${this.#tick} ${this.clock} ${node.id}`);
     runtime.world = node.world;
     return (this.current = node);
   }
@@ -452,6 +455,7 @@ class Network {
   #end(open, result, problem) {
     if (problem?.[0] === 'rejected' && --open.tries > 0) {
       open.node = (open.node + 1) % this.nodes.length;
+      this.#told.passed.push([open.number, this.#tick, open.node]);
       this.queue.add({due: this.clock, order: 0, node: this.nodes[open.node], open});
     } else {
       this.#open.delete(open.number);

@@ -8,7 +8,7 @@ const {inspect, types} = require('node:util');
 /** @type {any} Its private members have no declarations. */
 const base = require('./causalcheck.js');
 const clock = require('./api-clock.js');
-const {Skip, errorFields, factsOf, failsTest, strays} = require('./api-errors.js');
+const {Skip, errorFields, factsOf, failsTest, strays, markOutput} = require('./api-errors.js');
 const {OwnModel, hasMap} = require('./api-model.js');
 const {Network} = require('./api-network.js');
 const {replaceFunctions, runtime} = require('./api-runtime.js');
@@ -131,7 +131,7 @@ class ApiAdapter {
 
   /**
    * @param {Record<string, number>} chosen @param {string} prefix @param {string} [place] its folder, if not a new one
-   * @param {{seed?: number, trace?: boolean}} [run] of a network
+   * @param {{seed?: number, trace?: boolean, marks?: boolean}} [run]
    * @returns {Promise<any>} an OpenStore or a Network, with its offer
    */
   async #open(chosen, prefix, place, run = {}) {
@@ -160,6 +160,7 @@ class ApiAdapter {
       },
     };
     const open = async () => this.make(environment);
+    if (run.marks) markOutput('open');
     const table = await open();
     const store = table instanceof Network ? await this.#startNodes(table, run) : Object.assign(new OpenStore(table, open, prefix), {offer: offerOf(table)});
     const failed = strays.takeSoft();
@@ -322,6 +323,8 @@ class ApiAdapter {
 
   /** The line that answers `request`. @param {any} request */
   async answer(request) {
+    // eslint-disable-next-line no-debugger
+    if (request.stop) debugger;  // The next call is the one that fails. Set your breakpoints, and continue.
     if (this.#plain && !['hello', 'reset', 'shutdown', 'unmount', 'mount'].includes(request.op)) return this.#answerPlainly(request);
     try {
       const line = JSON.stringify({id: request.id, outcome: 'ok', ...await this.#perform(request)});

@@ -69,6 +69,8 @@ async function serveInSandbox(make, options) {
   for (const method of ['on', 'once', 'off', 'removeListener', 'removeAllListeners', 'rawListeners', 'listenerCount', 'exit']) {
     Reflect.set(process, method, realProcess[method].bind(realProcess));
   }
+  // Jest's own console holds lines back, or adds a stack to each.
+  globalThis.console = new (require('node:console').Console)(realProcess.stderr);
   await serveTable(make, options);
   saveCoverage(Object(globalThis).__coverage__);
 }

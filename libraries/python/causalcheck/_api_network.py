@@ -74,13 +74,14 @@ class _Link:
 
 
 def _nothing_told() -> _Json:
-    return {"at": [], "ended": [], "hits": [], "sends": [], "receipts": []}
+    return {"at": [], "ended": [], "passed": [], "hits": [], "sends": [], "receipts": []}
 
 
 class Network:
     """The nodes of one run."""
 
-    def __init__(self, nodes: Nodes, caller: _Caller, seed: int, traces: bool) -> None:
+    def __init__(self, nodes: Nodes, caller: _Caller, seed: int, traces: bool, mark: Callable[[str], None] | None = None) -> None:
+        self.mark = mark
         self.nodes, self.caller, self.seed, self.traces = nodes, caller, seed, traces
         self.clock: int = 0
         self.tick = self.scheduled = self.traced = self.calls_made = 0
@@ -131,6 +132,8 @@ class Network:
 
     def enter(self, life: Life) -> None:
         """Comes before any code of the user."""
+        if self.mark:
+            self.mark(f"node {self.tick} {self.clock} {life.host.id}")
         self.current = life
         loop = active.loop = life.loop
         asyncio._set_running_loop(loop)
@@ -239,7 +242,7 @@ class Network:
             self.verdict["lost"] = "the handlers of the nodes return, but together they need longer than --call-timeout"
 
     def _run_event(self, life: Life, event: Any) -> None:
-        if life is not self.current:
+        if life is not self.current or self.mark:
             self.enter(life)
         loop, kind = life.loop, type(event)
         if kind is _Timer and event.period:
@@ -360,6 +363,7 @@ class Network:
         if problem and problem[0] == "rejected" and call.tries > 1:
             call.tries -= 1
             call.host = self.hosts[(call.host.id + 1) % len(self.hosts)]
+            self.told["passed"].append([call.number, self.tick, call.host.id])
             self._add(self.clock, call)
             return
         del self.open[call.number]

@@ -149,6 +149,11 @@ def _remove_key(store: OpenStore, table: Table, key: object) -> None:
         store.awaited(function_of(table, verb)(arguments[verb]))
 
 
+def _mark_output(mark: str) -> None:
+    """Tells CausalCheck whose output follows."""
+    print(f"\x1ecausalcheck {mark}", file=sys.__stderr__, flush=True)
+
+
 class _ApiAdapter(_Adapter):
     def __init__(self, make: Callable[[Environment], object], threads: bool, folder: bool, disposable: bool, declaration: _Json) -> None:
         super().__init__(types.SimpleNamespace(put=_refuse, get=_refuse), _Caller(None, False), threads, declaration)
@@ -171,6 +176,8 @@ class _ApiAdapter(_Adapter):
 
     def new_store(self, chosen: dict[str, int], prefix: str = "", folder: str | None = None, run: _Json | None = None) -> OpenStore:
         environment = Environment(self, chosen, folder)
+        if run and run.get("marks"):
+            _mark_output("open")
         table = self.call(self, "make_table", environment)
         if isinstance(table, Nodes):
             table = self.start_nodes(table, run or {})
@@ -182,7 +189,7 @@ class _ApiAdapter(_Adapter):
             raise TypeError("nodes cannot be combined with folder, simulate or clock: the network has its own crashes and virtual time")
         from ._api_network import Network  # late, for asyncio slows the start of every adapter
 
-        self.network = Network(nodes, self.call, run.get("seed", 0), run.get("trace", False))
+        self.network = Network(nodes, self.call, run.get("seed", 0), run.get("trace", False), _mark_output if run.get("marks") else None)
         return self.network.begin()
 
     def offer_of(self, store: OpenStore) -> _Json:
@@ -316,6 +323,8 @@ class _ApiAdapter(_Adapter):
             self.end_run()
             self.mounted = request.get("folder")
             return {}
+        if request.get("stop"):
+            breakpoint()  # The next call is the one that fails. Set your breakpoints, and continue.
         if op == "network" and self.network:
             return self.network.perform(request["steps"], request["deadline_ms"])
         if op not in ("calls", "model") or store is None:

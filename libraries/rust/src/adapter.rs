@@ -4,7 +4,7 @@ use crate::calls::Model;
 use crate::env::fresh_name;
 use crate::error::{misuse, Result};
 use crate::json::{object, Value};
-use crate::network::Network;
+use crate::network::{mark_output, Network};
 use crate::panics::error_on_panic;
 use crate::store::{Opener, Store, Tokens};
 use crate::{lock, Env, Test};
@@ -52,6 +52,9 @@ impl<'a> Adapter<'a> {
     }
 
     fn open_store(&mut self, env: Env, api: &Value) -> Result<Store<'a>> {
+        if api["marks"].is_true() {
+            mark_output("open");
+        }
         let mut table = (self.open)(&env)?;
         match table.nodes.take() {
             None => Ok(Store::of(table.into(), self.open, env, Tokens::default())),

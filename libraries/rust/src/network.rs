@@ -11,9 +11,16 @@ use crate::store::{Call, Opener, Store, Tokens};
 use crate::world::{Countdown, Counted, Event, Life, Mode, Position, Rule, World};
 use crate::{lock, Env};
 use std::collections::BTreeMap;
+use std::io::{self, Write};
 use std::mem;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
+
+/// Tells CausalCheck whose output follows.
+pub fn mark_output(mark: &str) {
+    drop(io::stdout().flush());
+    eprintln!("\x1ecausalcheck {mark}");
+}
 
 /// What runs one node, and outlasts its crashes.
 struct Host<'a> {
@@ -68,7 +75,9 @@ pub struct Network<'a> {
     tokens: Tokens,
     at: Vec<Value>,
     ended: Vec<Value>,
+    passed: Vec<Value>,
     failure: Option<Value>,
+    marks: bool,
 }
 
 impl<'a> Network<'a> {
@@ -76,8 +85,10 @@ impl<'a> Network<'a> {
     pub fn new(nodes: Nodes, open: Opener<'a>, env: Env, run: &Value) -> Result<Self> {
         let world = Arc::new(Mutex::new(World::new(nodes.count, run["seed"].int() as u32, run["trace"].is_true())));
         let (hosts, calls, moved, tokens, at, ended) = Default::default();
+        let (current, calls_made, passed, failure) = Default::default();
+        let marks = run["marks"].is_true();
         let mut network =
-            Self { nodes, open, env, world, hosts, current: 0, calls_made: 0, calls, moved, tokens, at, ended, failure: None };
+            Self { nodes, open, env, world, hosts, current, calls_made, calls, moved, tokens, at, ended, passed, failure, marks };
         (0..network.nodes.count).try_for_each(|id| error_on_panic(|| network.start(id)))?;
         Ok(network)
     }
@@ -101,9 +112,19 @@ impl<'a> Network<'a> {
             self.step(step)?;
         }
         self.fail_on(charge(Ok(())));
-        let fields = object! {"at": mem::take(&mut self.at), "ended": mem::take(&mut self.ended)};
+        let fields =
+            object! {"at": mem::take(&mut self.at), "ended": mem::take(&mut self.ended), "passed": mem::take(&mut self.passed)};
         let failure = self.failure.clone().map(|failure| object! {"failure": failure});
         Ok(lock(&self.world).report().merged(fields).merged(failure.into()))
+    }
+
+    /// Comes before any code of a node.
+    fn enter(&mut self, node: usize) {
+        self.current = node;
+        if self.marks {
+            let world = lock(&self.world);
+            mark_output(&format!("node {} {} {node}", world.tick, world.clock));
+        }
     }
 
     fn fail_on(&mut self, result: Result) {
@@ -191,7 +212,7 @@ impl<'a> Network<'a> {
         if host.is_paused || (is_down && host.keeps_messages && matches!(event, Event::Message(_))) {
             host.inbox.push((position, event));
         } else if !is_down {
-            self.current = node;
+            self.enter(node);
             let handled = error_on_panic(|| self.deliver(node, event));
             self.fail_on(handled);
             self.end_finished();
@@ -233,7 +254,7 @@ impl<'a> Network<'a> {
     }
 
     fn start(&mut self, id: usize) -> Result {
-        self.current = id;
+        self.enter(id);
         let life = Life::new(&self.world, id);
         let process = (self.nodes.revive)(Arc::clone(&life));
         match self.hosts.get_mut(id) {
@@ -256,7 +277,7 @@ impl<'a> Network<'a> {
     }
 
     fn crash(&mut self, id: usize, keeps_messages: bool) {
-        self.current = id;
+        self.enter(id);
         let host = &mut self.hosts[id];
         host.process.die();
         (host.is_paused, host.keeps_messages) = (false, keeps_messages);
@@ -281,7 +302,7 @@ impl<'a> Network<'a> {
         if giver.is_none() {
             lock(&self.world).schedule(0, node, Event::Call(number));
         } else if self.hosts[node].life.is_alive() {
-            self.current = node;
+            self.enter(node);
             self.make_call(number);
             if matches!(lock(&self.world).finished.last(), Some((_, Outcome::Returned(Value::Bool(true))))) {
                 self.moved.insert(call.client.into(), Moved { node: (node + 1) % self.count(), moves: moves + 1 });
@@ -350,6 +371,7 @@ impl<'a> Network<'a> {
         if matches!(&result, Err(problem) if problem.status == "rejected") && open.tries_left > 1 {
             let node = (open.node + 1) % self.count();
             self.calls.insert(number, OpenCall { node, tries_left: open.tries_left - 1, ..open });
+            self.passed.push([number as i64, lock(&self.world).tick, node as i64].map(Value::from).into_iter().collect());
             lock(&self.world).schedule(0, node, Event::Call(number));
             return;
         }

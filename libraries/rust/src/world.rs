@@ -154,7 +154,7 @@ pub struct World {
     /// That of the message that is being received, or 0.
     pub depth: i64,
     pub storm: Option<usize>,
-    tick: i64,
+    pub tick: i64,
     scheduled: u64,
     seed: u32,
     draws: Vec<Burst>,
