@@ -6,5 +6,12 @@ namespace causalcheck {
 
 /// Ends the Violation::cause of a wrong result that could not be reduced to a small store.
 inline constexpr std::string_view kWithManyKeys = ", many keys";
+/// Ends that of a wrong result that needs faults or a race.
+inline constexpr std::string_view kNotReduced = ", not reduced";
+
+/// Whether a violation with this cause can be told from other bugs of its kind.
+[[nodiscard]] constexpr bool names_one_bug(std::string_view cause) {
+  return !cause.empty() && !cause.ends_with(kNotReduced);
+}
 
 }  // namespace causalcheck

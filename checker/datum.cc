@@ -6,12 +6,14 @@
 #include <cmath>
 #include <span>
 
+#include "checker/verdict.h"
 #include "checker/visible.h"
 
 namespace causalcheck {
 namespace {
 
 constexpr std::size_t kBriefTextBytes = 32;
+constexpr std::size_t kBriefEndBytes = 6;
 constexpr std::size_t kBriefItems = 6;
 
 const Datum& null_datum() {
@@ -52,12 +54,18 @@ void append_number_of(double number, std::string& out) {
   out.append(first, written.ptr);
 }
 
+/// A long text has its start, its end and a hash, so that different ones look different.
 std::string brief_string(const std::string& text) {
   const std::string_view start = utf8_start(text, kBriefTextBytes);
   std::string literal;
   append_quoted(start, literal);
-  if (start.size() < text.size()) literal += "... (" + std::to_string(text.size()) + " bytes)";
-  return visible(literal);
+  if (start.size() == text.size()) return visible(literal);
+  // The end has no blank, so that it adds no word to the fingerprint of an error that quotes it.
+  const std::size_t end = std::max(
+      {start.size(), utf8_start(text, text.size() - kBriefEndBytes).size(), text.rfind(' ') + 1});
+  append_quoted(std::string_view(text).substr(end), literal += "...");
+  return visible(literal) + " (#" + fingerprint({text}).substr(2) + ", " +
+         std::to_string(text.size()) + " bytes)";
 }
 
 }  // namespace

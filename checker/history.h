@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <limits>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -135,6 +136,15 @@ struct NetworkEvent {
   bool operator==(const NetworkEvent&) const = default;
 };
 
+/// A line that the store has printed.
+struct OutputLine {
+  Position after = 0;  // the start of a call or fault, or an event of the network
+  std::optional<std::uint32_t> node{};
+  std::optional<double> ms{};
+  std::string text{};
+  bool operator==(const OutputLine&) const = default;
+};
+
 /// Something about a history that its reader could not make sense of, in a sentence for people.
 struct Doubt {
   std::string text{};
@@ -174,6 +184,9 @@ struct History {
   std::vector<ApiCall> api_calls{};
   /// By position. It has the messages only if the run has failed.
   std::vector<NetworkEvent> network_events{};
+  /// Only of a failure that is being shown. Files do not have it, so a new print changes no
+  /// history.
+  std::vector<OutputLine> output{};
   bool operator==(const History&) const = default;
 };
 

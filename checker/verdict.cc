@@ -130,7 +130,33 @@ std::string_view to_string(Verdict verdict) {
   return "unknown";
 }
 
+namespace {
+
+std::string fingerprint_with(const Violation& violation, const std::vector<std::string>& faults) {
+  std::string list;
+  for (const std::string& fault : faults) list += fault + ',';
+  return fingerprint({kind_fingerprint(violation), "needs", list});
+}
+
+/// A shrunk run may keep faults that only hold messages up until the one that matters can hit. So
+/// this also tries `faults` without such ones, from the place `first` on.
+bool matches_faults(const Violation& violation, const std::vector<std::string>& faults,
+                    std::size_t first, std::string_view digits) {
+  constexpr std::array<std::string_view, 5> kOfTiming{"delay", "loss", "partition", "pause",
+                                                      "reorder"};
+  for (std::size_t i = first; i < faults.size() && faults.size() > 1; ++i) {
+    if (std::ranges::count(kOfTiming, faults[i]) == 0) continue;
+    std::vector<std::string> fewer = faults;
+    fewer.erase(fewer.begin() + static_cast<std::ptrdiff_t>(i));
+    if (matches_faults(violation, fewer, i, digits)) return true;
+  }
+  return fingerprint_with(violation, faults) == digits;
+}
+
+}  // namespace
+
 std::string fingerprint(const Violation& violation) {
+  if (violation.needed_faults) return fingerprint_with(violation, *violation.needed_faults);
   if (violation.cause.empty()) return kind_fingerprint(violation);
   return fingerprint({to_string(violation.guarantee), violation.cause});
 }
@@ -142,7 +168,11 @@ bool has_fingerprint(const Violation& violation, std::string_view digits) {
     cause.remove_suffix(kWithManyKeys.size());
     if (fingerprint({to_string(violation.guarantee), cause}) == digits) return true;
   }
-  return fingerprint(violation) == digits || kind_fingerprint(violation) == digits;
+  if (violation.needed_faults && matches_faults(violation, *violation.needed_faults, 0, digits))
+    return true;
+  return (!cause.empty() &&
+          fingerprint({to_string(violation.guarantee), violation.cause}) == digits) ||
+         kind_fingerprint(violation) == digits;
 }
 
 std::string kind_fingerprint(const Violation& violation) {

@@ -136,6 +136,9 @@ struct Violation {
   std::string cause{};
   /// In the run of a table, this replaces `operations` and the clauses.
   SharedFailure failure{};
+  /// The kinds of fault that its shrunk run has, sorted, if `cause` does not tell it from other
+  /// bugs.
+  std::optional<std::vector<std::string>> needed_faults{};
   bool operator==(const Violation&) const = default;
 };
 
@@ -247,9 +250,10 @@ std::string_view to_string(Verdict verdict);
 
 /// Eight hex digits, equal for violations of one kind: same guarantee, reason, class and anomaly.
 std::string kind_fingerprint(const Violation& violation);
-/// The same for violations with one cause. Without a cause, it is that of the kind.
+/// The same for violations with one cause. Without a cause or needed faults, it is that of the
+/// kind.
 std::string fingerprint(const Violation& violation);
-/// Whether `digits` is the fingerprint of the violation's cause or of its kind.
+/// Whether `digits` is the fingerprint of the violation's cause, needed faults or kind.
 bool has_fingerprint(const Violation& violation, std::string_view digits);
 /// The same of the words that tell a kind.
 std::string fingerprint(std::initializer_list<std::string_view> words);

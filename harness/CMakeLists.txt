@@ -86,9 +86,12 @@ causalcheck_add_library(
     campaign/replay/replay_pass.cc campaign/replay/replay_pass.h
     campaign/replay/series.cc campaign/replay/series.h
     campaign/replay/steady.cc campaign/replay/steady.h
+    campaign/replay/store_output.cc campaign/replay/store_output.h
+    campaign/replay/varied_replays.cc campaign/replay/varied_replays.h
     campaign/replay/watched_runner.h
     campaign/threads/thread_shares.cc campaign/threads/thread_shares.h
 
+    faults/cut_aim.h
     faults/disk_faults.h
     faults/exchange.h
     faults/fails_over.h
@@ -278,6 +281,7 @@ causalcheck_add_library(
     shrink/shrinker.cc shrink/shrinker.h
     shrink/causes/known_causes.cc shrink/causes/known_causes.h
     shrink/causes/cause_pass.cc shrink/causes/cause_pass.h
+    shrink/causes/needed_faults.cc shrink/causes/needed_faults.h
     shrink/replay/classes.h
     shrink/replay/delays.cc shrink/replay/delays.h
     shrink/replay/script.cc shrink/replay/script.h
@@ -298,11 +302,13 @@ causalcheck_add_library(
     shrink/scripts/simpler_names.cc shrink/scripts/simpler_names.h
     shrink/scripts/simpler_scripts.cc shrink/scripts/simpler_scripts.h
     shrink/scripts/symptom.cc shrink/scripts/symptom.h
+    shrink/scripts/variations.cc shrink/scripts/variations.h
 
     store/adapter_kind.h
     store/backend_powers.h
     store/backend_url.cc store/backend_url.h
     store/call.h
+    store/call_breakpoint.h
     store/call_variant.h
     store/conditional_writes.h
     store/file_system.h
@@ -311,6 +317,7 @@ causalcheck_add_library(
     store/object_store.cc
     store/offers_api.h
     store/optional_methods.h
+    store/output_marks.cc store/output_marks.h
     store/overlap_counter.h
     store/owns_cluster.h
     store/owns_folder.h
@@ -363,6 +370,7 @@ causalcheck_add_library(
     support/files/files.cc support/files/files.h
     support/files/folders.h
     support/files/out_folder.h
+    support/files/output_capture.cc support/files/output_capture.h
     support/files/store_lock.cc support/files/store_lock.h
     support/files/temporary_folder.cc support/files/temporary_folder.h
     support/files/text_input.cc support/files/text_input.h

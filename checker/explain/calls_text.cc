@@ -29,6 +29,7 @@ std::string expectation(const ShownCall& call) {
 }
 
 std::string whole_line(const ShownCall& call) {
+  if (call.kind == ShownCall::Kind::kOutput) return "    " + call.text;
   return (call.kind == ShownCall::Kind::kFinalRead ? "at the end: " : "") + call.text;
 }
 
@@ -63,7 +64,7 @@ std::string on_network(const std::vector<ShownCall>& calls) {
     text += std::string(2 + width - time.size(), ' ') + time +
             (call.kind == ShownCall::Kind::kMessage ? "      " : "  ");
     if (call.node) text += call.client + " at n" + std::to_string(*call.node) + ": ";
-    text += call.text + expectation(call) + '\n';
+    text += whole_line(call) + expectation(call) + '\n';
   }
   return text;
 }

@@ -45,7 +45,9 @@ std::string drawn_literal(std::string_view text) {
 std::string value_literal(const RecordedValue& value, std::size_t bytes_max) {
   std::string_view text = value.text;
   if (value.digest.empty() && text.size() <= bytes_max) return in_quotes(text);
-  return in_quotes(utf8_start(text, bytes_max)) + "... (" + std::to_string(value.bytes) + " bytes)";
+  return in_quotes(utf8_start(text, bytes_max)) + "... (#" +
+         fingerprint({text, value.digest}).substr(2) + ", " + std::to_string(value.bytes) +
+         " bytes)";
 }
 
 std::string joined_by(const std::vector<std::string>& parts, std::string_view separator) {

@@ -12,7 +12,7 @@ namespace causalcheck {
 
 /// One line of a counterexample.
 struct ShownCall {
-  enum class Kind : std::uint8_t { kCall, kFinalRead, kFault, kGap, kMessage };
+  enum class Kind : std::uint8_t { kCall, kFinalRead, kFault, kGap, kMessage, kOutput };
   Kind kind = Kind::kCall;
   std::string client{};    // of a kCall
   std::string text{};      // get("k1") -> "v1"

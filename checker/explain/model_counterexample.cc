@@ -35,11 +35,13 @@ std::vector<std::string> frame_lines(std::vector<std::string> frames) {
   return frames;
 }
 
-/// Where a long text departs from the right one, if both are cut to the same words.
+/// Where a long text departs from the right one, if that is behind the start that is shown.
 std::string hidden_difference(const Datum& result, const model::Mismatch& why) {
-  if (!why.right || !result.is_text() || brief_text(result) != brief_text(why.right->value))
+  if (!why.right || !result.is_text() || !why.right->value.is_text() || !has_long_text(result) ||
+      !has_long_text(why.right->value))
     return {};
   const auto differs = std::ranges::mismatch(result.text(), why.right->value.text()).in1;
+  if (!has_long_text(std::string(result.text().begin(), differs) + ' ')) return {};
   return "; they first differ at offset " + std::to_string(differs - result.text().begin());
 }
 
@@ -211,7 +213,8 @@ std::vector<ShownCall> shortened_calls(std::vector<ShownCall> calls) {
     if (calls[i].is_involved || i == 0) kept.insert(i);
   }
   for (const bool only_faults : {true, false}) {
-    const std::size_t most = only_faults ? kModelLinesKept / 2 : kModelLinesKept;
+    const std::size_t most =
+        (is_timed ? 2 * kModelLinesWhole : kModelLinesKept) / (only_faults ? 2 : 1);
     for (std::size_t i = calls.size(); i-- > 0 && kept.size() < most;) {
       if (!only_faults || calls[i].kind == ShownCall::Kind::kFault) kept.insert(i);
     }
@@ -329,6 +332,31 @@ void show_store_failure(const FaultWindow& failure, const History& history, Coun
   made.calls = shortened_calls(std::move(calls));
 }
 
+/// Adds what the store has printed before `until`. Of many lines, the first and the last are kept.
+void add_output_lines(const History& history, Position until, std::vector<ShownCall>& calls) {
+  constexpr std::size_t kFirstLines = 20;
+  constexpr std::size_t kLastLines = 80;
+  constexpr std::size_t kLineBytes = 240;
+  const auto count = static_cast<std::size_t>(std::ranges::count_if(
+      history.output, [until](const OutputLine& line) { return line.after < until; }));
+  for (std::size_t i = 0; i < count; ++i) {
+    const OutputLine& line = history.output[i];
+    std::string text = (line.node ? 'n' + std::to_string(*line.node) + " | " : "| ") +
+                       visible(utf8_start(line.text, kLineBytes)) +
+                       (line.text.size() > kLineBytes ? "..." : "");
+    if (i == kFirstLines && count > kFirstLines + kLastLines) {
+      text = "... " + std::to_string(count - kFirstLines - kLastLines) + " more lines of output";
+      i = count - kLastLines - 1;
+    }
+    const auto later = std::ranges::upper_bound(calls, line.after, {}, &ShownCall::start);
+    calls.insert(later, {.kind = ShownCall::Kind::kOutput,
+                         .text = std::move(text),
+                         .start = line.after,
+                         .end = line.after,
+                         .ms = line.ms});
+  }
+}
+
 std::optional<model::Failure> failure_shown_by(const Violation* violation) {
   if (violation == nullptr || !violation->failure) return std::nullopt;
   return *violation->failure;
@@ -356,15 +384,17 @@ Counterexample model_counterexample(const Violation& violation, const History& h
   } else if (const FaultWindow* const failed = failure_in(history)) {
     show_store_failure(*failed, history, made);
   }
+  const Position end = failure ? history.api_calls[failure->call].end : 0;
   if (is_on_network(history)) {
-    const Position end = failure ? history.api_calls[failure->call].end : 0;
-    add_network_messages(history, end == 0 ? kNever : end, made.calls);
     const std::vector<std::string> advice = advice_on_network(history);
     // Of a wrong result, only the frames of an error say more.
-    if (!advice.empty() && end != 0 && history.api_calls[failure->call].reply.is_ok())
+    if ((!advice.empty() || !history.faults.empty()) && end != 0 &&
+        history.api_calls[failure->call].reply.is_ok())
       made.advice.clear();
     made.advice.insert(made.advice.end(), advice.begin(), advice.end());
+    add_network_messages(history, end == 0 ? kNever : end, made);
   }
+  add_output_lines(history, end == 0 ? kNever : end, made.calls);
   return made;
 }
 
@@ -383,6 +413,7 @@ Counterexample model_counterexample(const RecordedCall& error, const History& hi
   } else if (call != nullptr && call->reply.facts) {
     made.advice = frame_lines(call->reply.facts->stack);
   }
+  add_output_lines(history, call == nullptr || call->end == 0 ? kNever : call->end, made.calls);
   return made;
 }
 

@@ -1,12 +1,12 @@
 #include "checker/explain/network_story.h"
 
 #include <algorithm>
-#include <cctype>
-#include <iterator>
 #include <map>
 #include <set>
+#include <tuple>
 #include <utility>
 
+#include "checker/explain/model_counterexample.h"
 #include "checker/judge/failure_cause.h"
 #include "checker/model/table_offer.h"
 #include "checker/visible.h"
@@ -14,37 +14,15 @@
 namespace causalcheck {
 namespace {
 
-constexpr std::size_t kMessagesShownMax = 12;
-constexpr std::size_t kLastMessagesOfAStorm = 4;
-constexpr std::size_t kMessageBytesShown = 120;
+// In lines: all distinct messages are shown up to the first number, and otherwise the second.
+constexpr std::size_t kDistinctMessagesMax = 80;
+constexpr std::size_t kSelectedMessages = 50;
 
 std::string name_of_node(std::uint32_t node) { return 'n' + std::to_string(node); }
 
 const ApiCall* call_that_starts_at(Position start, const History& history) {
   const auto found = std::ranges::lower_bound(history.api_calls, start, {}, &ApiCall::start);
   return found == history.api_calls.end() || found->start != start ? nullptr : &*found;
-}
-
-bool has_word(const std::string& text, const std::string& word) {
-  const auto is_in_word = [&text](std::size_t at) {
-    return at < text.size() && std::isalnum(static_cast<unsigned char>(text[at])) != 0;
-  };
-  for (std::size_t at = text.find(word); at != std::string::npos; at = text.find(word, at + 1)) {
-    if (!is_in_word(at - 1) && !is_in_word(at + word.size())) return true;
-  }
-  return false;
-}
-
-/// The value by which the messages of a write can be recognised. Empty if there is none.
-std::string written_word(const Invocation& call) {
-  const Datum& first = call.arguments.at(0);
-  const Datum& item = first.at(0);
-  const Datum& value = call.verb == ApiVerb::kEnqueue ? first
-                       : !first.is_list()             ? call.arguments.at(1)
-                       : item.is_list()               ? item.at(1)
-                                                      : item["value"];
-  if (row_of(call.verb).takes(ApiArgument::kAmount)) return {};
-  return value.is_number() ? value.json() : value.text();
 }
 
 /// No call was running when the process ended or hung, so the history has a wait in its place.
@@ -60,141 +38,120 @@ void name_failed_code(const History& history, std::vector<ShownCall>& calls) {
   }
 }
 
-class MessagePicker {
- public:
-  MessagePicker(const History& history, Position until) {
-    for (const NetworkEvent& event : history.network_events) {
-      if (event.at > until) break;
-      if (event.kind == NetworkEvent::Kind::kSend) sends_.push_back(&event);
-      if (event.kind == NetworkEvent::Kind::kReceipt) receipts_[event.cause].push_back(&event);
-      if (event.kind <= NetworkEvent::Kind::kReceipt) last_before_[event.at] = &event;
-      if (event.kind == NetworkEvent::Kind::kFault && event.text.ends_with("lost"))
-        losses_.insert(event.at);
+/// The kind of the fault that has met a message. Empty if none has.
+std::string_view fault_that_met(const NetworkEvent& send, const History& history) {
+  const auto fault = std::ranges::find(history.faults, send.cause, &FaultWindow::start);
+  return fault == history.faults.end() ? std::string_view() : fault->kind;
+}
+
+struct MessageLine {
+  const NetworkEvent* send = nullptr;
+  const NetworkEvent* event = nullptr;  // the send, or a receipt that is late
+  std::string fate{};                   // empty if it arrives at once
+  std::size_t count = 1;                // of equal lines
+  double last_ms = 0;
+
+  [[nodiscard]] ShownCall shown() const {
+    std::string note = fate;
+    if (count > 1) {
+      note += (note.empty() ? "" : "; ") + std::to_string(count) + " times, the last at " +
+              Datum::of_number(last_ms).json() + " ms";
     }
+    return {.kind = ShownCall::Kind::kMessage,
+            .text = name_of_node(send->from) + " -> " + name_of_node(send->to) + "  " +
+                    visible(send->text) + (note.empty() ? "" : "   (" + note + ')'),
+            .start = event->at,
+            .end = event->at,
+            .ms = event->ms};
   }
-
-  /// The first message on each link that has the write's value. `readers` are nodes.
-  void pick_for_write(const ApiCall& write, const std::set<std::uint32_t>& readers) {
-    const std::string word = written_word(write.invocation);
-    const auto mentions = [&](const NetworkEvent* send) {
-      return !word.empty() && has_word(send->text, word);
-    };
-    const bool is_readable = std::ranges::any_of(sends_, mentions);
-    std::set<std::pair<std::uint32_t, std::uint32_t>> links;
-    std::set<std::uint32_t> reached{write.node.value_or(0)};
-    for (const NetworkEvent* const send : sends_) {
-      const bool carries = is_readable ? mentions(send) : send->from == write.node;
-      if (send->at < write.start || !carries || reached.contains(send->to)) continue;
-      const bool is_first = links.emplace(send->from, send->to).second;
-      const bool is_prompt = arrives_promptly(*send);
-      if (is_prompt) reached.insert(send->to);
-      if (is_prompt ? readers.contains(send->to) : is_first) pick(*send);
-    }
-  }
-
-  /// The first message that the fault has met, unless one is picked; and the one that it follows at
-  /// once.
-  void pick_for_fault(const ShownCall& fault) {
-    const auto is_met = [&fault](const NetworkEvent* send) { return send->cause == fault.start; };
-    const auto first = std::ranges::find_if(sends_, is_met);
-    if (first != sends_.end()) {
-      if (std::ranges::none_of(picked_, [&](const auto& one) { return is_met(one.second); }))
-        pick(**first);
-    } else if (const auto after = last_before_.lower_bound(fault.start);
-               after != last_before_.begin()) {
-      const NetworkEvent& last = *std::prev(after)->second;
-      if (last.ms == fault.ms && last.at + 2 >= fault.start)
-        pick_at(last.kind == NetworkEvent::Kind::kSend ? last.at : last.cause);
-    }
-  }
-
-  /// What the node of a call has heard last before it answered.
-  void pick_for_answer(const ApiCall& call) {
-    const auto last = std::make_reverse_iterator(last_before_.lower_bound(call.end));
-    for (auto event = last; event != last_before_.rend() && event->first > call.start; ++event) {
-      if (event->second->kind != NetworkEvent::Kind::kReceipt || event->second->to != call.node)
-        continue;
-      return pick_at(event->second->cause);
-    }
-  }
-
-  /// Those that arrive late or twice, the last ones first: a stale message is a common cause.
-  void pick_late(std::size_t count) {
-    for (auto event = last_before_.rbegin(); event != last_before_.rend() && count > 0; ++event) {
-      const NetworkEvent& receipt = *event->second;
-      const auto send = last_before_.find(receipt.cause);
-      if (receipt.kind != NetworkEvent::Kind::kReceipt || send == last_before_.end() ||
-          receipt.ms <= send->second->ms + 1 || picked_.contains(receipt.cause))
-        continue;
-      pick(*send->second);
-      --count;
-    }
-  }
-
-  void pick_all_if_few() {
-    if (sends_.size() > kMessagesShownMax) return;
-    for (const NetworkEvent* const send : sends_) pick(*send);
-  }
-
-  void pick_last_receipts(std::size_t count) {
-    for (auto event = last_before_.rbegin(); event != last_before_.rend() && count > 0; ++event) {
-      if (event->second->kind != NetworkEvent::Kind::kReceipt) continue;
-      pick_at(event->second->cause);
-      --count;
-    }
-  }
-
-  void add_lines(std::vector<ShownCall>& calls) {
-    for (const auto& [at, send] : picked_) {
-      const std::vector<const NetworkEvent*>& receipts = receipts_[at];
-      const std::string link = name_of_node(send->from) + " -> " + name_of_node(send->to) + "  ";
-      const std::string text =
-          visible(send->text.size() <= kMessageBytesShown
-                      ? send->text
-                      : std::string(utf8_start(send->text, kMessageBytesShown)) + "...");
-      const bool is_prompt = arrives_promptly(*send);
-      const char* const fate = is_prompt                       ? ""
-                               : !receipts.empty()             ? "   (arrives later)"
-                               : losses_.contains(send->cause) ? "   (lost)"
-                                                               : "   (has not arrived)";
-      calls.push_back({.kind = ShownCall::Kind::kMessage,
-                       .text = link + text + fate,
-                       .start = at,
-                       .end = at,
-                       .ms = send->ms});
-      for (std::size_t i = is_prompt ? 1 : 0; i < receipts.size(); ++i) {
-        calls.push_back({.kind = ShownCall::Kind::kMessage,
-                         .text = link + text + (i == 0 ? "   (arrives now)" : "   (arrives again)"),
-                         .start = receipts[i]->at,
-                         .end = receipts[i]->at,
-                         .ms = receipts[i]->ms});
-      }
-    }
-    std::ranges::stable_sort(calls, {}, &ShownCall::start);
-  }
-
- private:
-  bool arrives_promptly(const NetworkEvent& send) {
-    const std::vector<const NetworkEvent*>& receipts = receipts_[send.at];
-    return !receipts.empty() && receipts.front()->ms <= send.ms + 1;
-  }
-
-  void pick(const NetworkEvent& send) {
-    if (picked_.size() < kMessagesShownMax) picked_[send.at] = &send;
-  }
-
-  void pick_at(Position sent) {
-    const auto send = last_before_.find(sent);
-    if (send != last_before_.end() && send->second->kind == NetworkEvent::Kind::kSend)
-      pick(*send->second);
-  }
-
-  std::vector<const NetworkEvent*> sends_{};
-  std::map<Position, std::vector<const NetworkEvent*>> receipts_{};  // by their send
-  std::map<Position, const NetworkEvent*> last_before_{};            // sends and receipts
-  std::set<Position> losses_{};  // the faults that drop messages
-  std::map<Position, const NetworkEvent*> picked_{};
 };
+
+/// A line for each send before `until`, and for each receipt that is late or repeated.
+std::vector<MessageLine> message_lines(const History& history, Position until) {
+  using enum ContractTerms::Links;
+  const ContractTerms::Links links = offer_in(history).contract.links;
+  std::vector<MessageLine> lines;
+  std::map<Position, std::size_t> sends;  // their places in `lines`
+  std::set<Position> arrived;
+  double now = 0;
+  for (const NetworkEvent& event : history.network_events) {
+    if (event.at > until) break;
+    now = event.ms;
+    if (event.kind == NetworkEvent::Kind::kSend) {
+      sends[event.at] = lines.size();
+      lines.push_back({&event, &event});
+    }
+    if (event.kind != NetworkEvent::Kind::kReceipt || !sends.contains(event.cause)) continue;
+    const NetworkEvent* const send = lines[sends[event.cause]].send;
+    if (!arrived.insert(event.cause).second) {
+      lines.push_back({send, &event, "arrives again"});
+    } else if (event.ms > send->ms + 1) {
+      lines[sends[event.cause]].fate = "arrives later";
+      lines.push_back({send, &event, "arrives now"});
+    }
+  }
+  for (const ApiCall& call : history.api_calls) {
+    if (call.end <= until) now = std::max(now, call.reply.returned_ms);
+  }
+  for (const auto& [at, place] : sends) {
+    if (arrived.contains(at)) continue;
+    MessageLine& line = lines[place];
+    const std::string_view fault = fault_that_met(*line.send, history);
+    const bool is_lost =
+        fault == "loss" || (fault == "partition" && (links == kDatagram || links == kOrdered));
+    line.fate = is_lost                                   ? "lost"
+                : is_on_its_way(*line.send, now, history) ? "on its way"
+                                                          : "has not arrived";
+  }
+  return lines;
+}
+
+/// The link, the fate and a form of the text.
+using MessageKey = std::tuple<std::uint32_t, std::uint32_t, std::string, std::string>;
+
+std::vector<MessageLine> distinct_messages(const std::vector<MessageLine>& all) {
+  std::vector<MessageLine> lines;
+  std::map<MessageKey, std::size_t> places;
+  for (const MessageLine& line : all) {
+    const auto [place, is_new] = places.try_emplace(
+        {line.send->from, line.send->to, line.fate, line.send->text}, lines.size());
+    if (is_new) {
+      lines.push_back(line);
+    } else {
+      ++lines[place->second].count;
+      lines[place->second].last_ms = line.event->ms;
+    }
+  }
+  return lines;
+}
+
+/// Messages have one shape if they differ only in digits. This takes the first and the last of each
+/// shape, then their neighbours, and so on, so that numbered heartbeats crowd nothing out.
+std::vector<MessageLine> selected_messages(const std::vector<MessageLine>& all) {
+  std::map<MessageKey, std::vector<const MessageLine*>> shapes;
+  for (const MessageLine& line : all) {
+    std::string shape = line.send->text;
+    std::erase_if(shape, [](char c) { return c >= '0' && c <= '9'; });
+    shapes[{line.send->from, line.send->to, line.fate, shape}].push_back(&line);
+  }
+  std::map<std::pair<std::size_t, Position>, const MessageLine*> ranked;  // later ones first
+  for (const auto& [shape, alike] : shapes) {
+    for (std::size_t i = 0; i < alike.size(); ++i) {
+      ranked[{std::min(2 * i + 1, 2 * (alike.size() - 1 - i)), kNever - alike[i]->event->at}] =
+          alike[i];
+    }
+  }
+  std::vector<MessageLine> lines;
+  for (const auto& [rank, line] : ranked) {
+    if (lines.size() < kSelectedMessages) lines.push_back(*line);
+  }
+  return lines;
+}
+
+void add_message_lines(const std::vector<MessageLine>& lines, std::vector<ShownCall>& calls) {
+  for (const MessageLine& line : lines) calls.push_back(line.shown());
+  std::ranges::stable_sort(calls, {}, &ShownCall::start);
+}
 
 }  // namespace
 
@@ -234,37 +191,26 @@ void add_network_faults(const History& history, Position until, std::vector<Show
   calls = std::move(kept);
 }
 
-void add_network_messages(const History& history, Position until, std::vector<ShownCall>& calls) {
-  name_failed_code(history, calls);
-  MessagePicker picker(history, until);
-  const FaultWindow* const failure = failure_in(history);
-  const bool is_storm = failure != nullptr && failure->kind == kMessageStorm;
-  if (failure != nullptr && failure->kind != kNoProgress) {
-    picker.pick_last_receipts(is_storm ? kLastMessagesOfAStorm : 2);
+void add_network_messages(const History& history, Position until, Counterexample& shown) {
+  name_failed_code(history, shown.calls);
+  std::vector<MessageLine> lines = distinct_messages(message_lines(history, until));
+  if (lines.size() > kDistinctMessagesMax) {
+    shown.advice.push_back(std::to_string(lines.size() - kSelectedMessages) +
+                           " lines of messages are left out; " + kMessagesFile +
+                           " in the run's folder has them all");
+    lines = selected_messages(lines);
   }
-  std::set<std::uint32_t> readers;
-  for (const ShownCall& line : calls) {
-    if (line.is_involved && line.node) readers.insert(*line.node);
-  }
-  for (const bool is_involved : {true, false}) {
-    for (const ShownCall& line : calls) {
-      const ApiCall* const call = line.node && line.is_involved == is_involved
-                                      ? call_that_starts_at(line.start, history)
-                                      : nullptr;
-      if (call != nullptr && row_of(call->invocation.verb).writes &&
-          call->reply.status != ApiReply::Status::kRejected) {
-        picker.pick_for_write(*call, readers);
-      }
-      if (call != nullptr && is_involved && call->reply.is_ok()) picker.pick_for_answer(*call);
-    }
-    for (const ShownCall& line : calls) {
-      if (is_involved && line.kind == ShownCall::Kind::kFault && line.text.starts_with("fault: "))
-        picker.pick_for_fault(line);
-    }
-    if (is_involved) picker.pick_late(2);
-  }
-  if (!is_storm) picker.pick_all_if_few();
-  picker.add_lines(calls);
+  add_message_lines(lines, shown.calls);
+}
+
+std::string all_messages_text(const History& history) {
+  std::vector<ShownCall> calls = calls_of_table(nullptr, history);
+  add_message_lines(message_lines(history, kNever), calls);
+  return calls_text(calls);
+}
+
+bool is_on_its_way(const NetworkEvent& send, double ms, const History& history) {
+  return ms <= send.ms + 1 && (send.cause == 0 || fault_that_met(send, history) == "duplicate");
 }
 
 std::vector<std::string> advice_on_network(const History& history) {
@@ -278,9 +224,11 @@ std::vector<std::string> advice_on_network(const History& history) {
     advice.push_back(visible(offer.network->unrepeatable) + ", so a replay may pass");
   }
   const char* const where = offer.network->is_real_time ? "add the setting" : "declare";
-  if (declared["links"].is_null() &&
-      (has("loss") || has("partition") || has("reorder") || has("duplicate"))) {
-    advice.push_back(std::string("if the store's transport rules such faults out, ") + where +
+  // Any transport loses messages when a connection breaks, so a loss is no reason to declare it.
+  if (declared["links"].is_null() && (has("reorder") || has("duplicate")) && !has("loss") &&
+      !has("partition")) {
+    advice.push_back(std::string("only if the store's transport never ") +
+                     (has("duplicate") ? "duplicates" : "reorders") + " a message, " + where +
                      " links (docs/reference/networks.md#the-contract)");
   }
   if (has("crash") && declared["restarts"].is_null() && !offer.network->is_real_time) {

@@ -11,6 +11,7 @@
 
 #include "checker/explain.h"
 #include "checker/explain/counterexample.h"
+#include "checker/explain/network_story.h"
 #include "checker/explain/wrong_read.h"
 #include "harness/campaign/run_facts.h"
 #include "harness/formats/json/json_datum.h"
@@ -127,6 +128,8 @@ Artifact make_artifact(const Plan& plan, const HistoryFile& history, const Repor
       "{0}\n{1}\nbackend {2}, seed {3}, plan {4}, strategy {5}\n{6}\n\n{0}", commands, explanation,
       plan.backend, plan.seed, plan_hash(plan), to_string(plan.strategy.kind), made_by);
   artifact.history = to_jsonl(history);
+  if (!history.history.network_events.empty())
+    artifact.messages = all_messages_text(history.history);
   artifact.plan = plan_to_json(plan);
   artifact.page = html_report({artifact_name(plan.backend, plan.seed),
                                lines_of(commands),
@@ -159,6 +162,11 @@ Attempt<std::string> write_artifact(const std::string& out, const std::string& n
   for (const File& file : {File{kPlanFile, artifact.plan}, File{kHistoryFile, artifact.history},
                            File{kReportFile, artifact.report}, File{kPageFile, artifact.page}}) {
     const auto written = write_file_atomically((folder / file.name).string(), file.bytes);
+    if (!written) return written.error();
+  }
+  if (!artifact.messages.empty()) {
+    const auto written =
+        write_file_atomically((folder / kMessagesFile).string(), artifact.messages);
     if (!written) return written.error();
   }
   return folder.string();
@@ -218,7 +226,7 @@ void remove_artifact(const std::string& folder) {
   if (!fs::is_directory(folder, ignored)) return;
   for (const char* const file :
        {kReportFile, kHistoryFile, kPlanFile, kPageFile, kReplaysFile, kRunFactsFile, kStepsFile,
-        kNodeTestFile, kPythonTestFile, kCppTestFile}) {
+        kMessagesFile, kNodeTestFile, kPythonTestFile, kCppTestFile}) {
     fs::remove(fs::path(folder) / file, ignored);
   }
   fs::remove(folder, ignored);  // fails while somebody else's files are in it

@@ -44,6 +44,7 @@ struct Artifact {
   std::string page{};    // the same as a picture: report.html
   std::string history{};
   std::string plan{};
+  std::string messages{};  // of a simulated network; otherwise empty, and no file
 };
 
 /// Their names in its folder, and that of what tells who made the run

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "checker/explain.h"
@@ -27,6 +28,7 @@
 #include "harness/run/run_again.h"
 #include "harness/shrink/causes/cause_pass.h"
 #include "harness/shrink/causes/known_causes.h"
+#include "harness/shrink/causes/needed_faults.h"
 #include "harness/shrink/scripts/contract_bounds.h"
 #include "harness/store/backend_powers.h"
 #include "harness/store/offers_api.h"
@@ -92,7 +94,7 @@ class BackendWorker final : public Worker {
     }
   }
 
-  [[nodiscard]] Backend* backend() const { return backend_.get(); }
+  [[nodiscard]] Backend* backend() const override { return backend_.get(); }
   /// After `detach`. Null unless the backend is a cluster.
   [[nodiscard]] std::unique_ptr<Backend> release_cluster() {
     return dynamic_cast<OwnsCluster*>(backend_.get()) == nullptr ? nullptr : std::move(backend_);
@@ -186,7 +188,10 @@ class BackendWorker final : public Worker {
     has_learned_ = false;
     calls_before_ = 0;
     thrown_at_.clear();
-    if (causes_ != nullptr && !result.failure && runs_ == nullptr) name_cause(result);
+    if (causes_ != nullptr && !result.failure && runs_ == nullptr) {
+      name_cause(result);
+      if (!options_.known_file.empty()) name_faults(result);
+    }
     return result;
   }
   Attempt<bool> has_more(Verdict verdict) override {
@@ -231,6 +236,15 @@ class BackendWorker final : public Worker {
     return options_.stopped() ||
            (options_.time && std::chrono::steady_clock::now() - attached_ > *options_.time);
   }
+  /// Tells when a search for a cause that begins now has had its share of the campaign's time.
+  /// Known failures need the whole search, since half a cause matches no line.
+  [[nodiscard]] std::function<bool()> deadline_of_cause() const {
+    static constexpr int kShares = 5;
+    return [this, began = std::chrono::steady_clock::now()] {
+      return options_.time && options_.known_file.empty() &&
+             std::chrono::steady_clock::now() - began > *options_.time / kShares;
+    };
+  }
   bool is_postponed() {
     return pace_.postpones(std::chrono::steady_clock::now() - attached_, plan_);
   }
@@ -266,6 +280,7 @@ class BackendWorker final : public Worker {
     return &runner().bare_history();
   }
   void name_cause(RunResult& result);
+  void name_faults(RunResult& result);
   Cause reduce_failure(RunResult& result);
   void find_level(RunResult& result);
   void learn_cause(Verdict verdict);
@@ -283,7 +298,8 @@ class BackendWorker final : public Worker {
   std::string thrown_at_{};                    // of its cause
   mutable std::optional<Coverage> offered_;    // until it is counted
   mutable std::optional<ApiPlanner> planner_{};
-  std::string seen_in_survey_{};  // what went wrong there; the next run cannot hold
+  std::set<std::string> named_{};  // the fingerprints that `name_faults` has made
+  std::string seen_in_survey_{};   // what went wrong there; the next run cannot hold
   TablePace pace_{options_};
   std::optional<FolderPlanner> folder_planner_{};
   LevelLadder ladder_{*backend_};
@@ -299,11 +315,15 @@ class BackendWorker final : public Worker {
   bool has_other_steps_ = false;  // two runs with one history did
 };
 
+bool has_known_line(const Violation& violation, const std::vector<KnownFailure>& known) {
+  return std::ranges::any_of(known, [&](const KnownFailure& one) {
+    return !one.is_over && has_fingerprint(violation, one.fingerprint);
+  });
+}
+
 bool has_new_wrong_result(const Report& report, const std::vector<KnownFailure>& known) {
   const std::optional<Violation>& wrong = report[Guarantee::kModel].violation;
-  return wrong && std::ranges::none_of(known, [&](const KnownFailure& one) {
-           return !one.is_over && has_fingerprint(*wrong, one.fingerprint);
-         });
+  return wrong && !has_known_line(*wrong, known);
 }
 
 // Gives a wrong result its cause, unless its whole kind is accepted.
@@ -314,6 +334,40 @@ void BackendWorker::name_cause(RunResult& result) {
   if (std::optional<Violation>& wrong = result.report[Guarantee::kModel].violation) {
     wrong->cause = std::move(cause.text);
   }
+}
+
+// Whether a known line accepts a failure depends on the faults that it needs, so this has a time of
+// its own. The last run stays as it is.
+void BackendWorker::name_faults(RunResult& result) {
+  if (result.report.verdict != Verdict::kBreaks || abandoned() ||
+      !can_name_faults(runner().bare_history(), *backend_))
+    return;
+  FailedScript failed{runner().explicit_plan(plan_), runner().history(), result.report};
+  failed.may_be_rare = false;
+  const FaultPowers powers = powers_of(*backend_);
+  if (powers.folder != nullptr) failed.interrupting_cuts = powers.folder->interrupting_cuts();
+  const auto is_familiar = [this](const Violation& one) {
+    return named_.contains(fingerprint(one)) || has_known_line(one, options_.known);
+  };
+  auto last =
+      std::exchange(session_, std::make_unique<Watched>(*backend_, session_->options, *watches_));
+  const auto runners = [&]() -> std::optional<TrialRunner> {
+    if (abandoned()) return std::nullopt;
+    return TrialRunner{runner(), session_->watch, powers.api};
+  };
+  const ShrinkOptions how{
+      .time = std::chrono::seconds(5), .stop = options_.stop, .candidates_least = 50};
+  const bool has_run = name_needed_faults(runners, how, is_familiar, failed);
+  bool is_new = false;
+  for (const Violation* const one : all_violations(failed.report)) {
+    is_new = is_new || !is_familiar(*one);
+    if (one->needed_faults) named_.insert(fingerprint(*one));
+  }
+  // The backend has the logs and folders of its last run, which are saved with a new failure.
+  if (has_run && is_new) static_cast<void>(trial(failed.plan));
+  has_stuck_call_ = abandoned();
+  session_ = std::move(last);
+  result.report = std::move(failed.report);
 }
 
 // Candidates run on a second runner, and each one that fails becomes the last run. So a failure is
@@ -343,7 +397,14 @@ Cause BackendWorker::reduce_failure(RunResult& result) {
   };
   const History recorded = runner().bare_history();
   const Violation first = *result.report[Guarantee::kModel].violation;
-  Cause cause = find_cause(original, recorded, first, fails, *causes_);
+  bool is_cut_short = false;
+  const auto is_late = deadline_of_cause();
+  const auto fails_in_time = [&](const Plan& plan, const std::string& anomaly) {
+    is_cut_short = is_late();
+    return is_cut_short ? std::nullopt : fails(plan, anomaly);
+  };
+  Cause cause = find_cause(original, recorded, first, fails_in_time, *causes_);
+  if (is_cut_short) cause = {};
   if (original.long_fault || is_on_network(recorded)) return cause;  // nothing has run
   if (program != nullptr) program->expect(SpeaksExec::Expected::kNoFailure);
   has_learned_ = plan_ != original;
@@ -388,13 +449,14 @@ void BackendWorker::learn_cause(Verdict verdict) {
       verdict != Verdict::kHolds && options_.on_violation == OnViolation::kKeepGoing;
   if ((!is_known_crash && !goes_on) || is_over() || is_on_network(runner().bare_history())) return;
   auto* const program = dynamic_cast<SpeaksExec*>(backend_.get());
+  const auto is_late = deadline_of_cause();
   if (verdict == Verdict::kBreaks || is_known_crash) {
     const bool hangs = program != nullptr &&
                        std::ranges::any_of(runner().bare_history().api_calls, model::has_hung);
     if (hangs) program->expect(kHang);
     // A crash must not turn into another bug, which runs would then avoid without a report.
     causes_->learn(plan_, plan_.script, [&, was_crash = has_crashed()](const Plan& plan) {
-      return !is_over() && trial(plan).report.verdict == Verdict::kBreaks &&
+      return !is_over() && !is_late() && trial(plan).report.verdict == Verdict::kBreaks &&
              has_crashed() == was_crash;
     });
     if (hangs) program->expect(kNoFailure);
@@ -569,8 +631,7 @@ void BackendSubject::shrink(const CampaignOptions& options, Workers& workers,
   const bool shrinks_first = options.shrink && (result.declared.starts_afresh || has_cluster);
   if (options.tries_again && !shrinks_first) look_again(options, result);
   if (options.shrink) {
-    Backend* const backend =
-        workers.empty() ? nullptr : static_cast<BackendWorker&>(*workers.front()).backend();
+    Backend* const backend = workers.empty() ? nullptr : workers.front()->backend();
     shrink_found(on_running, backend, result);
   }
   if (options.tries_again && shrinks_first) look_again(options, result);

@@ -158,7 +158,7 @@ void Campaign::go_on_from(const CampaignResult& earlier) {
   for (const FoundViolation& found : earlier.found) job.found[found.fingerprint] = found;
   for (KnownFailure& known : job.known) {
     for (const KnownFailure& was : earlier.known) {
-      if (was.fingerprint == known.fingerprint) known.runs = was.runs;
+      if (was.fingerprint == known.fingerprint) known.merge(was);
     }
   }
   job.runs = earlier.summary.runs;
@@ -383,7 +383,8 @@ std::optional<Verdict> Campaign::run_one(Job& job, Worker& worker, std::uint64_t
 
 // Takes the known failures out of `result`, and adds it to the job's counts.
 void Campaign::count(Job& job, const Worker& worker, RunResult& result) {
-  accept_known(job.known, result.report);
+  accept_known(job.known, result.report, job.seed,
+               [&worker](const Violation& one) { return worker.describe(one).sentence; });
   if (result.report[Guarantee::kAvailability].known) {  // it explains the calls that failed
     result.errors.clear();
     result.calls = {};
@@ -413,7 +414,7 @@ void Campaign::note_violation(Job& job, Worker& worker, std::uint64_t index, con
   found.guarantee = broken->guarantee;
   found.fingerprint = fingerprint(*broken);
   found.cause = broken->cause;
-  if (!found.cause.empty()) found.kind = kind_fingerprint(*broken);
+  if (!found.cause.empty() || broken->needed_faults) found.kind = kind_fingerprint(*broken);
   found.sentence = worker.describe(*broken).sentence;
   if (!options_.known_file.empty()) {
     found.to_accept = lines_to_accept(
@@ -520,7 +521,7 @@ CampaignResult Campaign::collect() {
   std::map<std::string, FoundViolation> found;
   for (const auto& job : jobs_) {
     for (std::size_t i = 0; i < result.known.size(); ++i) {
-      result.known[i].runs += job->known[i].runs;
+      result.known[i].merge(job->known[i]);
     }
     result.summary.merge(job->summary);
     for (const auto& [kind, violation] : job->found) {

@@ -12,6 +12,7 @@
 #include <system_error>
 #include <utility>
 
+#include "checker/cause_marks.h"
 #include "checker/checker.h"
 #include "checker/explain.h"
 #include "checker/explain/counterexample.h"
@@ -19,6 +20,7 @@
 #include "checker/visible.h"
 #include "harness/campaign/artifacts.h"
 #include "harness/campaign/replay/from_files.h"
+#include "harness/campaign/replay/store_output.h"
 #include "harness/campaign/replay/watched_runner.h"
 #include "harness/campaign/run_facts.h"
 #include "harness/formats/history/history_file.h"
@@ -30,6 +32,7 @@
 #include "harness/report/summary/workload_notes.h"
 #include "harness/report/timeline_svg.h"
 #include "harness/run/inconclusive.h"
+#include "harness/shrink/causes/needed_faults.h"
 #include "harness/shrink/replay/classes.h"
 #include "harness/shrink/replay/delays.h"
 #include "harness/shrink/scripts/script_shrinker.h"
@@ -155,6 +158,14 @@ class ShrinkSearch {
     if (shrunk && store != nullptr && !folder_.empty() && show_again(*shrunk)) {
       saved = store->save_folders(folder_);
     }
+    if (shrunk && failed_ && can_name_faults(failed_->history, *backend_)) {
+      // With known failures the campaign has named them, and its line has to match.
+      const Violation* const own = broken_as(wanted_, failed_->report, nullptr);
+      needed_faults_ = own != nullptr && own->needed_faults
+                           ? *own->needed_faults
+                           : faults_left_in(shrunk->history.history);
+    }
+    if (shrunk) add_output(*shrunk);
     runner_.reset();
     if (!saved) return saved.error();
     if (!shrunk) return Refusal::because("it did not fail in the same way again");
@@ -171,6 +182,7 @@ class ShrinkSearch {
         from == nullptr ? *failed_ : FailedScript{from->plan, from->history.history, from->report};
     failed.may_be_rare = false;  // the one process has tried that
     std::optional<ShrinkResult> shrunk = shrink_script(next, failed, symptom(), how_);
+    if (shrunk && runner_) add_output(*shrunk);
     runner_.reset();
     if (shrunk && from != nullptr) {
       shrunk->events_before = from->events_before;
@@ -186,20 +198,30 @@ class ShrinkSearch {
     return shrunk.plan.script.empty() ? wanted_ : symptom().fingerprint_in(shrunk.report);
   }
   [[nodiscard]] std::uint64_t calls_before() const { return calls_before_; }
-  /// Violation::cause of the failure, if it is known.
-  [[nodiscard]] const std::string& cause() const {
-    return new_cause_ ? new_cause_->text : found_.cause;
+  /// Adds what tells the failure from others of its kind to the report of a run that shows it.
+  void name_causes_in(Report& report) const {
+    std::optional<Violation>& wrong = report[Guarantee::kModel].violation;
+    if (wrong && found_.guarantee == Guarantee::kModel)
+      wrong->cause = new_cause_ ? new_cause_->text : found_.cause;
+    for (Judgement& judgement : report.guarantees) {
+      std::optional<Violation>& one = judgement.violation;
+      if (one && !names_one_bug(one->cause) && !one->needed_faults)
+        one->needed_faults = needed_faults_;
+    }
   }
 
   /// Gives `found` the cause that the shrinker has named, if any. Its fingerprint replaces that of
   /// the kind, which would accept other causes too.
   void give_cause(FoundViolation& found) const {
-    if (!new_cause_) return;
+    if (!new_cause_ && !needed_faults_) return;
     Report report = failed_->report;
-    Violation& wrong = *report[Guarantee::kModel].violation;
-    found.cause = wrong.cause = new_cause_->text;
-    found.thrown_at = new_cause_->thrown_at;
-    found.kind = std::exchange(found.fingerprint, fingerprint(wrong));
+    name_causes_in(report);
+    const Violation* const own = broken_as(wanted_, report, nullptr);
+    if (own == nullptr) return;
+    found.cause = own->cause;
+    if (new_cause_) found.thrown_at = new_cause_->thrown_at;
+    found.kind = kind_fingerprint(*own);
+    found.fingerprint = fingerprint(*own);
     found.counterexample = failure_text(report, failed_->history);
     found.explanation = explain_violations(report, failed_->history);
   }
@@ -222,6 +244,13 @@ class ShrinkSearch {
     }
     runner_.emplace(*std::move(made), options_, "shrink");
     return {};
+  }
+
+  void add_output(ShrinkResult& shrunk) {
+    if (!usable_runner() || options_.stopped()) return;
+    add_store_output(
+        *backend_, shrunk.report, [&] { return runner_->again(shrunk.plan, nullptr); },
+        shrunk.history.history);
   }
 
   std::optional<TrialRunner> usable_runner() {
@@ -299,8 +328,9 @@ class ShrinkSearch {
   Backend* const given_;
   const FoundViolation& found_;
   // The cause of a wrong result is not in its history, but its run has been reduced to that cause.
-  const std::string wanted_ =
-      found_.guarantee == Guarantee::kModel ? found_.replays_as() : found_.fingerprint;
+  const std::string wanted_ = found_.guarantee == Guarantee::kModel || found_.cause.empty()
+                                  ? found_.replays_as()
+                                  : found_.fingerprint;
   const bool is_exact_;
   const std::string folder_;
   ShrinkOptions how_;
@@ -310,6 +340,7 @@ class ShrinkSearch {
   std::optional<FailedScript> failed_{};
   std::uint64_t calls_before_ = 0;
   std::optional<Cause> new_cause_{};
+  std::optional<std::vector<std::string>> needed_faults_{};
   bool may_have_past_ = false;
   ServedStore served_{};
 };
@@ -385,8 +416,7 @@ Attempt<Confirmed> confirm(const CampaignOptions& options, const FoundViolation&
                            const ShrinkSearch& search, ShrinkResult shrunk,
                            const std::string& commands) {
   std::vector<KnownFailure> known = options.known;
-  std::optional<Violation>& wrong = shrunk.report[Guarantee::kModel].violation;
-  if (wrong && found.guarantee == Guarantee::kModel) wrong->cause = search.cause();
+  search.name_causes_in(shrunk.report);
   accept_known(known, shrunk.report);
   if (found.is_error) doubt(kUnexplainedError, shrunk.report);
   Confirmed made{std::move(shrunk)};

@@ -14,6 +14,7 @@
 #include "checker/model/table_offer.h"
 #include "checker/visible.h"
 #include "harness/campaign/artifacts.h"
+#include "harness/campaign/replay/varied_replays.h"
 #include "harness/campaign/same_backend.h"
 #include "harness/campaign/subject.h"
 #include "harness/formats/json/json_codec.h"
@@ -177,6 +178,19 @@ CorpusReplay replay_entry(const CorpusEntry& entry, Worker& worker,
     CorpusReplay replay = judged(result, worker, entry, options.known);
     if (rank(replay) > rank(worst)) worst = std::move(replay);
     if (result.failure || worst.outcome == CorpusOutcome::kFailsStill) break;
+  }
+  if (worst.outcome == CorpusOutcome::kNotSeen && worker.backend() != nullptr) {
+    CorpusEntry varied = entry;
+    RunResult last;
+    const auto run = [&](const Plan& plan) {
+      varied.plan = plan;
+      const bool can_run = !options.stopped() && worker.select(varied);
+      return last = can_run ? worker.run() : RunResult{.failure = RunFailure{}};
+    };
+    if (replay_variations(entry.plan, *worker.backend(), run).failing) {
+      worst = judged(last, worker, entry, options.known);
+      worst.text += fmt::format("; {}", kOnlyVariationFails);
+    }
   }
   if (worst.outcome == CorpusOutcome::kNotSeen && !hit) {
     worst.outcome = CorpusOutcome::kNotReplayed;

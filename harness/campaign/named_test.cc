@@ -78,6 +78,7 @@ TestOutcome replay_earlier_failures(const NamedTest& test, const CampaignOptions
   const TestVariables& variables = test.variables;
   TestOutcome all{.verdict = Verdict::kHolds};
   if (variables.seed && !variables.runs && !variables.time) return all;  // one seed is repeated
+  record_kept_run(test, campaign.language, all);
   std::vector<std::string> folders = TestPlaces(test).kept_folders();
   if (!test.corpus.empty() && !test.former_name.empty())
     folders.push_back(test.corpus + '/' + test_folder_name(test.former_name));
@@ -93,7 +94,6 @@ TestOutcome replay_earlier_failures(const NamedTest& test, const CampaignOptions
     all.message += some.message;
     all.warning += some.warning;
   }
-  all.warning += orphaned_failures_text(test, campaign.language);
   return all;
 }
 
@@ -155,7 +155,7 @@ TestOutcome conclude_test(const NamedTest& test, const CampaignOptions& campaign
     text = result.failure ? "no verdict: " + result.failure->text + '\n' : "interrupted\n";
   } else if (outcome.verdict == Verdict::kHolds) {
     text = with_test_options(campaign.language, passing_message(result));
-    outcome.warning = gap_warning(campaign, result.summary);
+    outcome.warning = gap_warning(campaign, result.summary) + broad_warnings(result.known);
   } else if (result.found.empty()) {
     text = unknown_message(campaign, result);
     if (result.time_needed && test.variables.time) {

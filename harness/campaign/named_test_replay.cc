@@ -2,29 +2,43 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <fstream>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
+#include "checker/call_failure.h"
+#include "checker/explain.h"
 #include "checker/explain/counterexample.h"
+#include "checker/explain/wrong_read.h"
 #include "checker/model/table_offer.h"
 #include "harness/campaign/named_test.h"
 #include "harness/campaign/replay/debugging.h"
 #include "harness/campaign/replay/recorded.h"
 #include "harness/campaign/replay/replay_pass.h"
 #include "harness/campaign/replay/saved_options.h"
+#include "harness/campaign/replay/store_output.h"
+#include "harness/campaign/replay/varied_replays.h"
 #include "harness/campaign/replay/watched_runner.h"
 #include "harness/campaign/subject.h"
 #include "harness/campaign/test_places.h"
+#include "harness/store/call_breakpoint.h"
 #include "harness/store/simulated.h"
 #include "harness/store/takes_turns.h"
+#include "harness/support/files/out_folder.h"
+#include "harness/support/files/output_capture.h"
 #include "harness/support/text/words.h"
+#include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
 namespace {
 
-constexpr const char* kIsKnownFailure = "it is a known failure\n";
+/// Of a replay whose violations `known` has all accepted.
+TestOutcome known_outcome(const std::vector<KnownFailure>& known) {
+  return {.verdict = Verdict::kHolds, .message = "it is a known failure\n" + broad_warnings(known)};
+}
 
 /// The store of `campaign`, with its threads in the mode that `plan` was recorded in.
 Result<std::unique_ptr<Backend>> backend_for_plan(const CampaignOptions& campaign,
@@ -45,9 +59,10 @@ struct TestReplayBudget {
   std::uint64_t most = 1;
 };
 
-TestReplayBudget replay_budget(const Runner& runner, const Recorded& recorded,
+TestReplayBudget replay_budget(const Runner& runner, Backend& backend, const Recorded& recorded,
                                const std::optional<Replays>& then) {
   constexpr std::uint64_t kTriesMost = 200;
+  if (!then && is_placed_exactly(recorded.plan, backend)) return {2, 2};
   const std::uint64_t least =
       std::max({times_again(runner, recorded.plan), then.value_or(Replays{}).enough_tries(), 2U});
   // A shrunk script says how many tries it needs, unless the store only seems deterministic.
@@ -60,15 +75,50 @@ struct TestReplay {
   TestOutcome outcome{};     // its message has the failure or the doubt, and nothing after a pass
   Report failed{};           // of the run that failed
   std::string difference{};  // after a pass, as ReplayPass::difference
+  HistoryFile file{};        // of the run that failed, with the store's output
+  Plan plan{};               // likewise
 };
 
-TestReplay replay_until_failure(WatchedRunner& watched, const CampaignOptions& campaign,
-                                const Recorded& recorded, TestReplayBudget budget) {
+/// The outcome of `run` of `plan`, which was the last one and has failed.
+TestReplay failed_replay(WatchedRunner& watched, Backend& backend, const CampaignOptions& campaign,
+                         const Plan& plan, RunResult run) {
+  const Runner& runner = watched.runner();
+  const bool broke = run.report.verdict == Verdict::kBreaks;
+  std::vector<KnownFailure> known = campaign.known;
+  accept_known(known, run.report, plan.seed,
+               [&](const Violation& one) { return sentence(one, runner.history()); });
+  if (broke && run.report.verdict != Verdict::kBreaks) return {known_outcome(known)};
+  TestReplay replay{
+      .outcome = {.verdict = broke ? Verdict::kBreaks : Verdict::kUnknown, .fails_again = true},
+      .failed = std::move(run.report),
+      .file = runner.history_file(plan),
+      .plan = runner.explicit_plan(plan)};
+  History& history = replay.file.history = runner.history();
+  add_store_output(
+      backend, replay.failed, [&] { return watched.again(replay.plan, nullptr); }, history);
+  replay.outcome.message = failure_text(replay.failed, history);
+  if (replay.outcome.message.empty())
+    replay.outcome.message = run.errors.front().method + " failed\n";
+  return replay;
+}
+
+/// Saves a variation that has failed, so that a debugger can meet it. Returns its folder.
+Attempt<std::string> save_variation(const CampaignOptions& campaign, const TestReplay& replay) {
+  if (const Attempt<void> made = make_out_folder(campaign.out); !made) return made.error();
+  const std::string out = campaign.out + "/varied";
+  const std::string name = artifact_name(replay.plan.backend, replay.plan.seed);
+  return write_artifact(out, name,
+                        make_artifact(replay.plan, replay.file, replay.failed, campaign.grounding,
+                                      again_command(campaign, out + '/' + name) + '\n'));
+}
+
+TestReplay replay_until_failure(WatchedRunner& watched, Backend& backend,
+                                const CampaignOptions& campaign, const Recorded& recorded,
+                                TestReplayBudget budget) {
   const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(10);
   const Runner& runner = watched.runner();
   TestOutcome outcome{.repeats = runner.declared().execution == Execution::kDeterministic};
   ReplayPass pass(recorded.file ? &recorded.file->history : nullptr);
-  std::vector<KnownFailure> known = campaign.known;
   History first;
   while (outcome.runs < budget.least ||
          (outcome.runs < budget.most && std::chrono::steady_clock::now() < until)) {
@@ -77,22 +127,16 @@ TestReplay replay_until_failure(WatchedRunner& watched, const CampaignOptions& c
     if (run.failure) return {{.message = run.failure->text + '\n', .failure = run.failure}};
     if (outcome.runs++ == 0) first = runner.history();
     outcome.repeats = outcome.repeats && runner.history() == first;
-    const bool broke = run.report.verdict == Verdict::kBreaks;
-    accept_known(known, run.report);
     pass.add(run, runner.history());
-    if (broke && run.report.verdict != Verdict::kBreaks) {
-      return {{.verdict = Verdict::kHolds, .message = kIsKnownFailure}};
-    }
-    if (!broke && run.errors.empty()) continue;
-    outcome.fails_again = true;
-    outcome.verdict = broke ? Verdict::kBreaks : Verdict::kUnknown;
-    outcome.message = failure_text(run.report, runner.history());
-    if (outcome.message.empty()) outcome.message = run.errors.front().method + " failed\n";
-    if (is_on_network(runner.history()) &&
-        to_jsonl(runner.history_file(recorded.plan)) == recorded.history) {
-      outcome.message += "  identical history, byte for byte\n";
-    }
-    return {std::move(outcome), std::move(run.report)};
+    if (run.report.verdict != Verdict::kBreaks && run.errors.empty()) continue;
+    const bool is_identical = is_on_network(runner.history()) &&
+                              to_jsonl(runner.history_file(recorded.plan)) == recorded.history;
+    TestReplay failed = failed_replay(watched, backend, campaign, recorded.plan, std::move(run));
+    failed.outcome.runs = outcome.runs;
+    failed.outcome.repeats = outcome.repeats;
+    if (is_identical && failed.outcome.fails_again)
+      failed.outcome.message += "  identical history, byte for byte\n";
+    return failed;
   }
   const std::string problem = pass.problem();
   const std::string difference =
@@ -125,19 +169,21 @@ void apply_known_causes(CampaignOptions options, const CorpusEntry& entry, Repor
     report = worker.run().report;
   }
   const bool broke = report.verdict == Verdict::kBreaks;
-  accept_known(options.known, report);
+  const auto say = [&worker](const Violation& one) { return worker.describe(one).sentence; };
+  accept_known(options.known, report, entry.plan.seed, say);
   if (report.verdict == Verdict::kBreaks) {
     // Without its cause, the fingerprint would stand for the whole kind.
     for (const Violation* const one : all_violations(report)) {
       std::optional<Violation>& same = shown[one->guarantee].violation;
-      if (same && kind_fingerprint(*same) == kind_fingerprint(*one)) same->cause = one->cause;
+      if (!same || kind_fingerprint(*same) != kind_fingerprint(*one)) continue;
+      same->cause = one->cause;
+      same->needed_faults = one->needed_faults;
     }
     outcome.message = failure_text(shown, history);
-    const auto say = [&worker](const Violation& one) { return worker.describe(one).sentence; };
     outcome.message += fmt::format("To accept it, add to {}:\n{}", options.known_file,
                                    lines_to_accept(report, say));
   } else if (broke) {
-    outcome = {.verdict = Verdict::kHolds, .message = kIsKnownFailure};
+    outcome = known_outcome(options.known);
   }
   worker.detach();
 }
@@ -157,10 +203,29 @@ std::string build_difference(const Plan& plan, const CampaignOptions& campaign) 
                      in_words(now->second));
 }
 
-std::string passes_now_text(const std::string& path, std::uint64_t runs,
+/// The failing call is the one that the saved history blames, or else the last one of the script.
+void stop_before_failing_call(const Recorded& recorded) {
+  std::vector<ApiCall> calls;
+  for (const ScriptEntry& entry : recorded.plan.script) {
+    if (entry.is(Verb::kInvoke))
+      calls.push_back({entry.invocation, {}, client_index(entry.client).value_or(0)});
+  }
+  if (const History* const history = recorded.calls()) {
+    const Report report = check(*history);
+    if (const Violation* const one = main_violation(report, *history);
+        one != nullptr && one->failure) {
+      calls = history->api_calls;
+      calls.resize(one->failure->call + 1);
+    }
+  }
+  if (!calls.empty()) call_breakpoint.set(calls);
+}
+
+std::string passes_now_text(const std::string& path, std::uint64_t runs, std::uint32_t variations,
                             const std::optional<Replays>& then) {
   std::string text =
       fmt::format("passes now: {} did not fail in {}", path, counted(runs, "replay"));
+  if (variations > 0) text += " and " + counted(variations, "variation") + " of its timing";
   if (then && then->tries > 0) {
     text += fmt::format("; when it was saved, it failed in {} of {}", then->fails, then->tries);
   }
@@ -204,24 +269,56 @@ TestOutcome replay_for_test(const NamedTest& test, const CampaignOptions& campai
     options.limits = without_timeouts(options.limits, (*backend)->declare().execution);
     options.run_limit = kTimeAtBreakpoint;
   }
+  Backend& store = **backend;
+  // A failure has the output of one run, so a store in this process must not print it as well.
+  std::optional<OutputCapture> held;
+  if (!is_debugged && !test.variables.replay.empty() && prints_in_this_process(store))
+    held.emplace();
   auto runner = std::make_unique<WatchedRunner>(*std::move(backend), options, "replay");
   const std::optional<Replays> then = read_replays(path);
+  // Without a debugger, the signal that stops a store in C++ would end it.
+  const bool can_stop =
+      campaign.language != "cpp" ||
+      (prints_in_this_process(store) ? has_tracer() : test.variables.debug.size() > 1);
+  if (adapter_is_debugged && can_stop && std::getenv("CAUSALCHECK_STOP") != nullptr)
+    stop_before_failing_call(*recorded);
   const bool runs_once = !test.variables.debug.empty();
   TestReplay replay = replay_until_failure(
-      *runner, options, *recorded,
-      runs_once ? TestReplayBudget{} : replay_budget(runner->runner(), *recorded, then));
+      *runner, store, options, *recorded,
+      runs_once ? TestReplayBudget{} : replay_budget(runner->runner(), store, *recorded, then));
+  VariedReplays varied;
+  if (replay.outcome.verdict == Verdict::kHolds && replay.outcome.message.empty() && !runs_once) {
+    RunResult last;
+    Plan plan = recorded->plan;
+    plan.backend = campaign.plan.backend;  // the test may have been renamed
+    varied = replay_variations(plan, store, [&](const Plan& one) {
+      return last = campaign.stopped() ? RunResult{.failure = RunFailure{.text = "interrupted"}}
+                                       : runner->again(one, nullptr);
+    });
+    if (last.failure) return {.message = no_verdict + last.failure->text + '\n'};
+    if (varied.failing)
+      replay = failed_replay(*runner, store, options, *varied.failing, std::move(last));
+  }
   TestOutcome outcome = std::move(replay.outcome);
   if (difference.empty()) difference = replay.difference;
   if (outcome.verdict == Verdict::kBreaks && !campaign.known_file.empty() && !is_debugged) {
-    const History history = runner->runner().history();
-    CorpusEntry entry{
-        .judged_by = history.declared, .grounding = campaign.grounding, .plan = recorded->plan};
+    const History& history = replay.file.history;
+    CorpusEntry entry{.judged_by = history.declared,
+                      .grounding = campaign.grounding,
+                      .plan = varied.failing ? replay.plan : recorded->plan};
     if (entry.plan.script.empty()) entry.run = recorded->file;
     runner.reset();  // two backends of one kind may conflict
-    apply_known_causes(options, entry, std::move(replay.failed), history, outcome);
+    apply_known_causes(options, entry, replay.failed, history, outcome);
   }
   if (outcome.fails_again) {
-    outcome.message += "Again: " + again_command(campaign, path) + '\n';
+    if (held) held->discard();
+    Attempt<std::string> saved = path;
+    if (varied.failing) {
+      outcome.message += fmt::format("{}: {}\n", path, kOnlyVariationFails);
+      if (!campaign.out.empty()) saved = save_variation(campaign, replay);
+    }
+    if (!saved) outcome.message += "problem: " + saved.error().text + '\n';
+    outcome.message += "Again: " + again_command(campaign, saved ? *saved : path) + '\n';
   } else if (!outcome.message.empty()) {
     outcome.message.insert(0, outcome.verdict == Verdict::kHolds ? path + ": " : no_verdict);
   } else if (then && then->tries > 0 && (then->fails == 0 || outcome.runs < then->enough_tries())) {
@@ -236,7 +333,7 @@ TestOutcome replay_for_test(const NamedTest& test, const CampaignOptions& campai
     outcome.verdict = Verdict::kUnknown;
     outcome.message = fmt::format("{}it did not fail here, but {}\n", no_verdict, difference);
   } else {
-    outcome.message = passes_now_text(path, outcome.runs, then);
+    outcome.message = passes_now_text(path, outcome.runs, varied.passed, then);
   }
   return outcome;
 }

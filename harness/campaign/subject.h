@@ -31,6 +31,8 @@ class Worker {
 
   [[nodiscard]] virtual BackendDeclaration declared() const = 0;
   [[nodiscard]] virtual AimSupport aim_support() const { return AimSupport::kNone; }
+  /// Null if the subject is no backend.
+  [[nodiscard]] virtual Backend* backend() const { return nullptr; }
   /// `name` starts every name that the runs create in the store.
   virtual void attach(const std::string& /*name*/, WatchList& /*watches*/) {}
   virtual void detach() {}

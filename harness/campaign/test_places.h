@@ -45,8 +45,7 @@ class TestPlaces {
   std::filesystem::path top_{};
 };
 
-/// A warning for each folder of kept failures whose test is no longer in the package's sources.
-[[nodiscard]] std::string orphaned_failures_text(const NamedTest& test,
-                                                 const std::string& language);
+/// Records that the test runs its kept failures, and tells `outcome` of those that no test has run.
+void record_kept_run(const NamedTest& test, const std::string& language, TestOutcome& outcome);
 
 }  // namespace causalcheck

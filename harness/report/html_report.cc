@@ -107,7 +107,7 @@ class ReportPage {
       const Violation& v = *groups_.front().violation;
       const std::optional<Counterexample> calls = counterexample_of(&v, shown_);
       add(out_, "<p class=\"sentence\">{}.</p>\n",
-          markup(opening(calls ? calls->sentence : sentence(v, shown_), shown_)));
+          markup(headline(calls ? calls->sentence : sentence(v, shown_), calls)));
     } else if (!unknown) {
       out_ +=
           "<p class=\"sentence\">This run, in this order, shows nothing that a backend may not "
@@ -123,6 +123,20 @@ class ReportPage {
     add(out_, "<p class=\"facts\">{}</p>\n", markup(facts()));
     again();
     out_ += "</header>\n";
+  }
+
+  [[nodiscard]] std::string headline(const std::string& words,
+                                     const std::optional<Counterexample>& calls) const {
+    const auto is_shown_power_loss = [&calls](const FaultWindow& fault) {
+      return fault.kind == "power-loss" &&
+             std::ranges::count(calls->calls, fault.start, &ShownCall::start) > 0;
+    };
+    if (!calls || std::ranges::none_of(shown_.faults, is_shown_power_loss))
+      return opening(words, shown_);
+    const Attempt<LoadedPlan> loaded = plan_of_config(file_.header.config);
+    const std::string model =
+        loaded ? fmt::format(" (file system model: {})", to_string(loaded->plan.file_system)) : "";
+    return fmt::format("After a power loss{}, {}", model, words);
   }
 
   /// The share of the events that an unknown verdict leaves open.
@@ -489,7 +503,7 @@ std::string verdict_heading(Verdict verdict) {
       breaks    ? "\u2717"
       : unknown ? "?"
                 : "\u2713",
-      breaks    ? "Violated"
+      breaks    ? "Breaks"
       : unknown ? "Unknown"
                 : "Holds");
 }

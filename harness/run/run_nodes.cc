@@ -6,6 +6,8 @@
 #include "checker/visible.h"
 #include "harness/run/network/network_run.h"
 #include "harness/run/run_parts.h"
+#include "harness/store/call_breakpoint.h"
+#include "harness/store/output_marks.h"
 #include "harness/workload/table/gap_table.h"
 
 namespace causalcheck {
@@ -22,17 +24,19 @@ bool needs_messages(const RunResult& result) {
 }  // namespace
 
 void Runner::Parts::drive_network(const Plan& plan) {
-  NetworkRun run = run_on_network(plan.script, *api_, recorder_.history(),
-                                  {declared_.lag_max, has_lost_stretch_, [this] { ++resets_; }});
+  NetworkRun run = run_on_network(
+      plan.script, *api_, recorder_.history(),
+      {declared_.lag_max, has_lost_stretch_ || call_breakpoint.is_set(), [this] { ++resets_; }});
   recorder_.adopt(std::move(run.history));
   judged_ = std::move(run.report);
   has_lost_stretch_ = has_lost_stretch_ || run.has_lost_request;
 }
 
 // Messages become text only in a second run of a failure. Nodes that do not repeat are always
-// traced.
+// traced, and so is a run that the user is to see only once.
 RunResult Runner::Parts::run_traced_if_needed(const Plan& plan) {
-  info_.traces_messages = offer_.network->is_real_time || !unrepeatable_.empty();
+  info_.traces_messages = offer_.network->is_real_time || !unrepeatable_.empty() ||
+                          adapter_is_debugged || output_is_marked;
   RunResult result = run_undisturbed(plan, nullptr, nullptr);
   const bool is_sampled =
       ++network_runs_ <= kFirstRunsRepeated || network_runs_ % kRunsPerRepeat == 0;

@@ -64,6 +64,12 @@ struct NetworkReport {
     NetworkMoment at{};
     Position sent = 0;
   };
+  /// A rejected call has gone on to `node`.
+  struct Passed {
+    std::uint32_t call = 0;
+    Position tick = 0;
+    std::uint32_t node = 0;
+  };
   struct Failure {
     std::uint32_t node = 0;
     ApiReply error{};
@@ -80,6 +86,7 @@ struct NetworkReport {
   std::vector<Receipt> receipts{};
   std::optional<Failure> failure{};
   std::optional<std::uint32_t> storm{};
+  std::vector<Passed> passed{};
 };
 
 /// "n0"

@@ -102,7 +102,7 @@ TEST_F(ArtifactTest, HoldsTheRunAndBeginsAndEndsWithItsCommand) {
   EXPECT_EQ(history->header.plan_hash, loaded->hash);
   EXPECT_EQ(check(history->history).verdict, Verdict::kBreaks);
   EXPECT_NE(artifact.page.find("<pre><code>causalcheck replay x</code></pre>"), std::string::npos);
-  EXPECT_NE(artifact.page.find("Violated</h1>"), std::string::npos);
+  EXPECT_NE(artifact.page.find("Breaks</h1>"), std::string::npos);
 }
 
 TEST_F(ArtifactTest, IsWrittenWholeAndReplacesAnEarlierOne) {

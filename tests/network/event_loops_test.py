@@ -58,7 +58,7 @@ def neutral(told: dict[str, Any]) -> dict[str, Any]:
     ended = [[*one[:5], *(problem[:2] if problem[0] != "threw" else problem[:1] for problem in one[5:])] for one in told.get("ended") or []]
     # C++ skips the reconnect of a client without a session, which means the same as false.
     ended = [[*one[:4], False] if one[5:] and one[5][0] == "skipped" else one for one in ended]
-    same = {name: told.get(name) or [] for name in ("at", "hits", "now", "timers", "receipts")}
+    same = {name: told.get(name) or [] for name in ("at", "hits", "now", "timers", "receipts", "passed")}
     return same | {"ended": ended, "depth": told["depth"], "storm": told.get("storm"), "failure": (told.get("failure") or [])[:2],
                    "sends": [one[:5] for one in told.get("sends") or []]}
 
@@ -109,6 +109,7 @@ class Conformance(ProgramTest):
     def test_a_rejected_call_tries_the_next_node(self):
         told = self.of_reference(["crash", 1, False], call(0, "A", "put", "n0", "v1", tries=3), call(0, "B", "put", "n0", "v2", tries=2), run(5))
         self.assertEqual([(one[0], *one[3:]) for one in told["ended"]], [(1, 1, None, ["rejected", "n1 is down"]), (0, 2, None)])
+        self.assertEqual([(number, node) for number, _, node in told["passed"]], [(0, 1), (1, 1), (0, 2)])
 
     def agrees(self, program: list[str]) -> None:
         drawn = [drawn_steps(seed) for seed in range(60)]

@@ -24,7 +24,7 @@ class Runners(ProgramTest):
                 self.assertIn("CAUSALCHECK_REPLAY=causalcheck-corpus/", said)
                 said = self.sh(command)
                 self.assertIn("passes now: causalcheck-corpus/", said)
-                self.assertNotIn("belong to no test", said)
+                self.assertNotIn("warning: the kept failures", said)
 
     def test_googletest(self) -> None:
         self.expect_guarded(f"{os.environ['NAMED_STORE']} --gtest_filter={self.cpp_test}", libraries=(SOURCE / "libraries",))

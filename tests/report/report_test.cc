@@ -296,7 +296,7 @@ TEST(ConflictSvg, OfThePictureInTheReadmeIsWhatTheProgramMakes) {
 TEST(HtmlReport, BeginsWithVerdictAndSentencesThatNeedNoScript) {
   const std::string page = page_of(dinner());
   const std::string head = page.substr(0, page.find("<section id=\"run\""));
-  EXPECT_THAT(head, HasSubstr("Violated</h1>"));
+  EXPECT_THAT(head, HasSubstr("Breaks</h1>"));
   EXPECT_THAT(head, HasSubstr("A observed C2, which depends on B1, before B1."));
   EXPECT_THAT(head, HasSubstr("No order of these events is possible"));
   EXPECT_THAT(head, HasSubstr("<code>B1 &lt; C1</code> because C observed B1"));

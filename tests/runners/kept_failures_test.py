@@ -34,6 +34,11 @@ class InAWorkspace(NodeProject):
     def edit(self, old: str, new: str) -> None:
         self.write(FILE, self.read(FILE).replace(old, new))
 
+    def second_run(self) -> str:
+        """Only then does a test know that the others have had their turn."""
+        self.assertNotIn("warning: the kept", self.sh(RUN, FIXED="1"))
+        return self.sh(RUN, FIXED="1")
+
     def test_it_runs_from_any_directory_and_with_edited_choices(self) -> None:
         self.assertIn("no new seed ran", self.sh("cd packages/kv; node --test test/kv.test.mjs", 1))
         self.assertIn("passes now", self.sh(RUN, FIXED="1"))
@@ -51,10 +56,11 @@ class InAWorkspace(NodeProject):
         self.assertIn("no verdict", self.sh(f"CAUSALCHECK_REPLAY=$(ls packages/kv/*-corpus/*/*) {RUN}", 1, FIXED="1"))
 
     def test_it_is_named_once_its_test_is_gone(self) -> None:
-        self.write(FILE, f"{self.read(FILE)}\ntest('other', {TABLE});")
-        self.assertNotIn("belong to no test", self.sh(RUN, FIXED="1"))
-        self.edit("'rows'", "'renamed'")
-        self.assertRegex(self.sh(RUN, FIXED="1"), r"packages/kv/causalcheck-corpus/\S*rows\S* belong to no test")
+        self.edit("test('rows'", f"test('other', {TABLE});\ntest('rows'")
+        self.assertNotIn("the kept failures", self.second_run())
+        self.edit("'rows'", "/* 'rows' */ 're' + 'named'")
+        self.assertRegex(self.second_run(), r"warning: .* packages/kv/causalcheck-corpus/\S*rows\S* have not run")
+        self.assertRegex(self.sh(f"rm -r causalcheck-out; {RUN}", FIXED="1"), r"note: .*rows\S* have not run here yet")
 
     def test_it_is_named_once_its_test_has_cases(self) -> None:
         whole = self.read(FILE) + "\n"
@@ -63,7 +69,7 @@ class InAWorkspace(NodeProject):
         for cases in ("for (const kind of ['memory']) test('rows ' + kind, %s);",
                       "import {describe} from 'node:test';\ndescribe('rows', () => test('hold', %s));"):
             self.write(FILE, whole.split("\n")[0] + cases % TABLE)
-            self.assertRegex(self.sh(RUN, FIXED="1"), r"warning: the kept failures in \S*rows")
+            self.assertRegex(self.second_run(), r"warning: the kept failures in \S*rows")
 
     def test_it_is_named_once_its_package_begins_further_down(self) -> None:
         self.write("packages/kv/test/package.json", "{}")
@@ -99,7 +105,7 @@ if True:
         for test, warns in ((fixed, False), (fixed.replace('"disk"', '"file"'), True),
                             (fixed.replace("if True", "class TestRows").replace("(env,", "(self, env,"), True)):
             self.write("test_kv.py", test)
-            self.assertEqual("run only in a test with the very name" in self.sh("pytest"), warns)
+            self.assertEqual("have not run since" in self.sh("pytest; pytest"), warns)
 
     def test_a_claim_that_no_run_checks_is_unknown(self) -> None:
         self.write("test_kv.py", self.TEST.replace(' and "wrong"', "").replace("runs=10", 'runs=10, claims=["serializable"]'))

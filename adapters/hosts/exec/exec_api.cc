@@ -15,6 +15,8 @@
 #include "checker/model/model.h"
 #include "checker/model/table_offer.h"
 #include "checker/visible.h"
+#include "harness/store/call_breakpoint.h"
+#include "harness/store/output_marks.h"
 #include "harness/store/table/store_error.h"
 #include "harness/support/secrets.h"
 #include "harness/workload/table/network/network_offer.h"
@@ -195,6 +197,7 @@ Result<Datum> ExecApi::open_store(const RunInfo& run, const std::string& prefix,
     for (const auto& [name, choice] : *run.api_options) out.key(name).number(choice);
     out.close('}');
     out.key("prefix").text(prefix);
+    if (output_is_marked) out.key("marks").truth(true);
     if (offer_["network"].is_object()) {
       out.key("seed").number(run.network_seed);
       out.key("trace").truth(run.traces_messages);
@@ -217,6 +220,7 @@ Result<Datum> ExecApi::open_store(const RunInfo& run, const std::string& prefix,
 }
 
 Result<std::size_t> ExecApi::send_between_runs(std::span<ApiCall> calls) {
+  if (output_is_marked) channel_.mark_output(kMarkOfOther);
   call_timeout_ = full_call_timeout_;
   has_hung_ = false;
   const Time wait = call_timeout_ + std::min(call_timeout_, kStretchGrace);
@@ -246,14 +250,22 @@ void ExecApi::remove_keys() {
 
 Result<std::size_t> ExecApi::send_guarded(std::uint64_t session, std::span<ApiCall> calls,
                                           Time wait) {
-  return guard_->make_calls(calls,
-                            [&](std::span<ApiCall> sent) { return send(session, sent, wait); });
+  if (output_is_marked) {
+    calls = calls_of_one_mark(calls);
+    for (const ApiCall& call : calls) channel_.mark_output(mark_of_call(call));
+  }
+  if (call_breakpoint.is_set()) calls = calls_of_one_mark(calls);
+  const bool stops = call_breakpoint.is_hit_by(calls);
+  return guard_->make_calls(
+      calls, [&](std::span<ApiCall> sent) { return send(session, sent, wait, stops); });
 }
 
-Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> calls, Time wait) {
+Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> calls, Time wait,
+                                  bool stops) {
   const bool has_revisions = guard_->offer().has_revisions;
   const Result<ExecFrame> answer = channel_.ask(session, wait, [&](const ExecCall& id) {
     JsonWriter out = begin_request(id, "calls");
+    if (stops) out.key("stop").truth(true);
     out.key("call_timeout_ms")
         .number(std::chrono::ceil<std::chrono::milliseconds>(call_timeout_).count());
     out.key("calls").open('[');
@@ -331,6 +343,7 @@ Result<std::size_t> ExecApi::make_calls(std::span<ApiCall> calls) {
   const auto restart = std::ranges::find_if(
       calls, [this](const ApiCall& call) { return replaces_process(call.invocation); });
   if (restart == calls.begin()) {
+    if (output_is_marked) channel_.mark_output(mark_of_call(*restart));
     if (const Result<void> reopened = reopen_(); !reopened) return reopened.error();
     *restart = {restart->invocation, {ApiReply::Status::kOk}, restart->client, 1, 2};
     return std::size_t{1};
@@ -354,6 +367,7 @@ Result<std::size_t> ExecApi::make_calls(std::span<ApiCall> calls) {
 Result<ApiReply> ExecApi::make_call(std::uint64_t session, ClientId client, const Invocation& call,
                                     Time wait) {
   if (replaces_process(call)) {
+    if (output_is_marked) channel_.mark_output(mark_of_call({call, {}, client}));
     if (const Result<void> reopened = reopen_(); !reopened) return reopened.error();
     return ApiReply{ApiReply::Status::kOk};
   }
@@ -378,6 +392,7 @@ Result<ApiReply> ExecApi::make_call(std::uint64_t session, ClientId client, cons
 Result<void> ExecApi::run_network(const std::vector<NetworkStep>& steps, NetworkReport& report) {
   const Result<ExecFrame> answer = channel_.ask(0, call_timeout_, [&](const ExecCall& id) {
     JsonWriter out = begin_request(id, "network");
+    if (call_breakpoint.is_hit_by(steps)) out.key("stop").truth(true);
     write_network_steps(out, steps, guard_->offer().has_revisions);
     return finish_line(out);
   });

@@ -73,8 +73,8 @@ class ExecApi final : public OffersApi {
  private:
   [[nodiscard]] Result<Datum> open_store(const RunInfo& run, const std::string& prefix,
                                          std::chrono::nanoseconds wait);
-  [[nodiscard]] Result<std::size_t> send(std::uint64_t session, std::span<ApiCall> calls,
-                                         Time wait);
+  [[nodiscard]] Result<std::size_t> send(std::uint64_t session, std::span<ApiCall> calls, Time wait,
+                                         bool stops = false);
   [[nodiscard]] Result<std::size_t> send_guarded(std::uint64_t session, std::span<ApiCall> calls,
                                                  Time wait);
   [[nodiscard]] Result<std::size_t> send_between_runs(std::span<ApiCall> calls);

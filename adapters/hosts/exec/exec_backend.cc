@@ -42,6 +42,14 @@ constexpr const char* kInTurn =
 Result<ExecHello> hello_of(ExecChannel& channel, seconds wait) {
   Result<ExecFrame> answer = channel.ask(0, channel.stretched(wait), &hello_line);
   if (answer.has_error()) {
+    // A table opens its first store to say hello.
+    std::string crash = channel.has_exited() ? channel.crash_line(*channel.end()) : "";
+    if (const auto frames = take_frames(crash);
+        !frames.empty() && (channel.end()->signal != 0 ||
+                            channel.end()->cause.find(kStackMark) != std::string::npos)) {
+      for (const std::string& frame : frames) crash += "\n  at " + frame;
+      return Error(ErrorCode::kUnavailable, "in its first open, " + crash);
+    }
     const bool has_answered =
         answer.error().facts || (!channel.end() && answer.error().code != ErrorCode::kDeadline);
     const char* const what =

@@ -11,6 +11,7 @@
 #include "harness/campaign/runner_report.h"
 #include "harness/formats/json/json_text.h"
 #include "harness/run/schedule/loop/event_loop.h"
+#include "harness/store/output_marks.h"
 #include "harness/store/simulated.h"
 #include "harness/store/table/store_error.h"
 #include "harness/support/secrets.h"
@@ -220,6 +221,11 @@ void ExecChannel::begin_log() {
   if (child_ == nullptr || find_report()) return;
   child_->begin_log();
   static_cast<void>(find_report());  // it notices if the file was truncated
+}
+
+void ExecChannel::mark_output(std::string_view mark) {
+  const std::lock_guard lock(mutex_);
+  if (child_ != nullptr) write_mark(mark, child_->errors_file());
 }
 
 ServerLog ExecChannel::log() const {

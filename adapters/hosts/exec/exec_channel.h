@@ -175,6 +175,8 @@ class ExecChannel {
   }
   /// Between two runs: `log` leaves out what the child has printed until now.
   void begin_log();
+  /// Adds a line to the log that says whose output follows.
+  void mark_output(std::string_view mark);
   /// The child's command, and what it wrote to standard error since `begin_log` or its start.
   [[nodiscard]] ServerLog log() const;
   /// The first report that a sanitizer has printed in this child or an earlier one, on one line.

@@ -53,10 +53,13 @@ ExecRequest request_of(const json& line) {
       line["api"].at("options").get_to(request.options.emplace());
       request.network_seed = line["api"].value("seed", 0U);
       request.traces_messages = line["api"].value("trace", false);
+      request.marks_output = line["api"].value("marks", false);
     }
   } else if (request.op == "network") {
+    request.stops = line.value("stop", false);
     request.network_steps = datum_of(line.at("steps"));
   } else if (request.op == "calls" || request.op == "model") {
+    request.stops = line.value("stop", false);
     for (const json& call : line.at("calls")) request.calls.push_back(api_call_of(datum_of(call)));
     const bool is_burst = line.value("burst", false);
     for (ApiCall& call : request.calls) call.is_in_burst = is_burst;

@@ -46,6 +46,8 @@ struct ExecRequest {
   Datum network_steps{};
   std::uint32_t network_seed = 0;
   bool traces_messages = false;
+  bool marks_output = false;
+  bool stops = false;  // in a debugger, before it is performed
   [[nodiscard]] bool writes() const;
   /// The call of a session that it asks for, if it is one. It points into this object.
   [[nodiscard]] std::optional<Call> as_call() const;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
+#include <csignal>
 #include <cstdint>
 #include <deque>
 #include <exception>
@@ -25,6 +26,7 @@
 #include "harness/run/schedule/manual_runtime.h"
 #include "harness/run/schedule/steady_runtime.h"
 #include "harness/store/offers_api.h"
+#include "harness/store/output_marks.h"
 #include "harness/store/table/api_backend.h"
 #include "harness/store/table/user_code.h"
 
@@ -197,6 +199,7 @@ class Server {
     if (api_ != nullptr) run.api_options = request.options;
     run.network_seed = request.network_seed;
     run.traces_messages = request.traces_messages;
+    output_is_marked = request.marks_output;
     give(id, backend_.reset(run), [&] {
       return run.api_options ? api_answer(id, api_->api_offer_of_run()) : plain_answer(id);
     });
@@ -209,6 +212,7 @@ class Server {
 
   void serve_api(const ExecRequest& request) {
     const std::uint64_t id = request.call.id;
+    if (request.stops) std::raise(SIGTRAP);
     if (request.op == "model") {
       return give(id, api_->step_model(request.state, request.calls), [id](const Datum& steps) {
         return api_answer(id, Datum::of_object({{"steps", steps}}));

@@ -11,8 +11,10 @@
 #include "adapters/hosts/disk/boot_state.h"
 #include "checker/error_facts.h"
 #include "checker/judge/failure_cause.h"
+#include "harness/faults/cut_aim.h"
 #include "harness/run/record/session_powers.h"
 #include "harness/run/schedule/backoff.h"
+#include "harness/store/output_marks.h"
 #include "harness/store/simulated.h"
 #include "harness/support/files/files.h"
 #include "harness/support/files/folders.h"
@@ -22,19 +24,9 @@
 namespace causalcheck {
 namespace {
 
-// The first choice of a cut. Of the usual aims there are several copies, and plans saved by earlier
-// versions have only the first.
-enum Aim : std::uint8_t {
-  kAfterAnswer,
-  kAlone,
-  kAloneToo,
-  kAloneLate,
-  kAmongOthers,
-  kAtRename,
-  kAims
-};
-constexpr std::uint32_t kAimExactly = 16 * kAims;
-constexpr std::uint32_t kAimAtFirstOpen = kAimExactly + 1;
+using enum cut_aim::Aim;
+using cut_aim::kAimAtFirstOpen;
+using cut_aim::kAimExactly;
 
 constexpr std::chrono::seconds kRecoveryWait{40};
 constexpr std::chrono::seconds kCleanCloseWait{10};
@@ -178,6 +170,7 @@ void FolderCuts::take_down() {
 
 Result<void> FolderCuts::start_process() {
   if (earlier_logs_.size() < kEarlierLogBytesMax) {
+    if (output_is_marked) process_.mark_output(kMarkOfOther);
     earlier_logs_ += process_.log().text.value_or("") + "[the store was started again]\n";
   }
   const Result<bool> started = process_.start();

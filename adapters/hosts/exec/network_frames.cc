@@ -129,6 +129,10 @@ Datum network_report_json(const NetworkReport& report) {
   for (const NetworkReport::Receipt& one : report.receipts) {
     receipts.push_back(Datum::of_list(numbers_of(one.at.tick, one.at.ms, one.sent)));
   }
+  std::vector<Datum> passed;
+  for (const NetworkReport::Passed& one : report.passed) {
+    passed.push_back(Datum::of_list(numbers_of(one.call, one.tick, one.node)));
+  }
   return Datum::of_object({
       {"at", Datum::of_list(std::move(at))},
       {"depth", Datum::of_number(report.depth)},
@@ -138,6 +142,7 @@ Datum network_report_json(const NetworkReport& report) {
                                  : Datum()},
       {"hits", Datum::of_list(std::move(hits))},
       {"now", Datum::of_list(numbers_of(report.now.tick, report.now.ms))},
+      {"passed", Datum::of_list(std::move(passed))},
       {"receipts", Datum::of_list(std::move(receipts))},
       {"sends", Datum::of_list(std::move(sends))},
       {"storm", report.storm ? Datum::of_number(*report.storm) : Datum()},
@@ -169,6 +174,8 @@ NetworkReport read_network_report(const Datum& frame) {
   }
   for (const Datum& row : frame["receipts"].items())
     report.receipts.push_back({moment_at(row, 0), whole_at<Position>(row, 2)});
+  for (const Datum& row : frame["passed"].items())
+    report.passed.push_back({whole_at(row, 0), whole_at<Position>(row, 1), whole_at(row, 2)});
   if (const Datum& failure = frame["failure"]; failure.is_list())
     report.failure = {whole_at(failure, 0), reply_of_problem(failure, 1)};
   if (frame["storm"].is_number()) report.storm = whole_at(Datum::of_list({frame["storm"]}), 0);

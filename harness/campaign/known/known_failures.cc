@@ -2,12 +2,15 @@
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <chrono>
 #include <optional>
+#include <tuple>
 #include <utility>
 
+#include "checker/cause_marks.h"
 #include "checker/explain.h"
 #include "checker/visible.h"
 #include "harness/support/files/text_input.h"
@@ -79,16 +82,13 @@ Attempt<KnownFailure> parse_line(std::string_view line, std::string_view today) 
 
 /// The line that names the cause of `violation` or its whole kind; one in force, if there is one.
 auto line_for(const Violation& violation, std::vector<KnownFailure>& known) {
-  const auto of_kind =
-      std::ranges::find(known, kind_fingerprint(violation), &KnownFailure::fingerprint);
-  auto of_cause = std::ranges::find(known, fingerprint(violation), &KnownFailure::fingerprint);
-  if (of_cause == known.end() && of_kind == known.end()) {  // the same cause with few keys
-    of_cause = std::ranges::find_if(known, [&violation](const KnownFailure& one) {
-      return has_fingerprint(violation, one.fingerprint);
-    });
-  }
-  return of_kind == known.end() || (of_cause != known.end() && !of_cause->is_over) ? of_cause
-                                                                                   : of_kind;
+  const auto rank = [&violation](const KnownFailure& one) {
+    return std::tuple(has_fingerprint(violation, one.fingerprint), !one.is_over,
+                      one.fingerprint == fingerprint(violation),
+                      one.fingerprint != kind_fingerprint(violation));
+  };
+  const auto best = std::ranges::max_element(known, {}, rank);
+  return best != known.end() && has_fingerprint(violation, best->fingerprint) ? best : known.end();
 }
 
 /// Removes the accepted violations from a judgement that breaks.
@@ -110,6 +110,14 @@ void accept_in(std::vector<KnownFailure>& known, Judgement& judgement) {
   judgement.answer = Answer::kNotApplicable;
   judgement.judged = judgement.broken = 0;
   judgement.why = std::move(why);
+}
+
+/// "model: get("a") returned nothing (needs crash)"
+std::string reason_for(const Violation& violation, const std::string& sentence) {
+  std::string text = fmt::format("{}: {}", to_string(violation.guarantee), sentence);
+  if (!violation.needed_faults) return text;
+  if (violation.needed_faults->empty()) return text + " (needs no fault)";
+  return fmt::format("{} (needs {})", text, fmt::join(*violation.needed_faults, ", "));
 }
 
 }  // namespace
@@ -164,6 +172,38 @@ void accept_known(std::vector<KnownFailure>& known, Report& report) {
   conclude(report);
 }
 
+void accept_known(std::vector<KnownFailure>& known, Report& report, std::uint64_t seed,
+                  const std::function<std::string(const Violation&)>& say) {
+  if (known.empty()) return;
+  for (const Violation* const one : all_violations(report)) {
+    const auto line = line_for(*one, known);
+    if (line == known.end() || line->is_over || !line->example.empty()) continue;
+    if (names_one_bug(one->cause) && line->fingerprint != kind_fingerprint(*one)) continue;
+    line->example = reason_for(*one, say(*one));
+    line->example_seed = seed;
+  }
+  accept_known(known, report);
+}
+
+void KnownFailure::merge(const KnownFailure& other) {
+  runs += other.runs;
+  if (other.example.empty() || (!example.empty() && example_seed <= other.example_seed)) return;
+  example = other.example;
+  example_seed = other.example_seed;
+}
+
+std::string broad_warnings(const std::vector<KnownFailure>& known) {
+  std::string text;
+  for (const KnownFailure& one : known) {
+    if (one.example.empty()) continue;
+    text += fmt::format(
+        "warning: the line {} is broad, and would accept another bug that shows in the same way. "
+        "In seed {} it accepted:\n  {}\n",
+        one.fingerprint, one.example_seed, one.example);
+  }
+  return text;
+}
+
 std::string lines_to_accept(const Report& report, const History& history) {
   return lines_to_accept(report,
                          [&](const Violation& broken) { return sentence(broken, history); });
@@ -176,8 +216,8 @@ std::string lines_to_accept(const Report& report,
   constexpr std::chrono::days kForSoLong{30};
   std::string lines;
   const auto add = [&](const Violation& broken) {
-    lines += fmt::format("{} {} {}: {}\n", fingerprint(broken), day_text(today() + kForSoLong),
-                         to_string(broken.guarantee), say(broken));
+    lines += fmt::format("{} {} {}\n", fingerprint(broken), day_text(today() + kForSoLong),
+                         reason_for(broken, say(broken)));
   };
   for (const Violation* first : by_cause(report)) {
     add(*first);

@@ -19,6 +19,11 @@ struct KnownFailure {
   std::string reason{};
   bool is_over = false;    // that day is past: it counts as any other
   std::uint64_t runs = 0;  // that showed it
+  /// If the line may accept other bugs too: what it has accepted in its lowest seed. Else empty.
+  std::string example{};
+  std::uint64_t example_seed = 0;
+  /// Adds what another job or shard has seen of the same line.
+  void merge(const KnownFailure& other);
   /// "known until 2027-03-31: the cache may lag"
   [[nodiscard]] std::string text() const;
 };
@@ -35,6 +40,12 @@ struct KnownFailure {
 /// Every other violation stands, also one of the same guarantee. A guarantee that broke only in
 /// known ways does not apply then, and its reason says so. Judgement::known marks both cases.
 void accept_known(std::vector<KnownFailure>& known, Report& report);
+/// The same for a run of `seed`, whose violations `say` puts into words for KnownFailure::example.
+void accept_known(std::vector<KnownFailure>& known, Report& report, std::uint64_t seed,
+                  const std::function<std::string(const Violation&)>& say);
+
+/// A warning with its example for each line that has one.
+[[nodiscard]] std::string broad_warnings(const std::vector<KnownFailure>& known);
 
 /// The lines that would make a file of `known` accept all that breaks in `report`, until 30 days
 /// from now. Each says as its reason what happened.

@@ -60,7 +60,7 @@ void add_known(std::vector<KnownFailure>& all, const std::vector<KnownFailure>& 
     if (same == all.end()) {
       all.push_back(known);
     } else {
-      same->runs += known.runs;
+      same->merge(known);
     }
   }
 }

@@ -77,7 +77,8 @@ CAUSALCHECK_STORED(RunFailure, 2, kind, text, is_livelock);
 CAUSALCHECK_STORED(Replays, 2, fails, tries);
 CAUSALCHECK_STORED(BrokenGuarantee, 4, guarantee, sentence, kind, explanation);
 CAUSALCHECK_STORED(GuaranteeExamples, 2, seeds, lowest);
-CAUSALCHECK_STORED(KnownFailure, 5, fingerprint, until, reason, is_over, runs);
+CAUSALCHECK_STORED(KnownFailure, 5, fingerprint, until, reason, is_over, runs, example,
+                   example_seed);
 CAUSALCHECK_STORED(FoundViolation, 28, seed, plan_events, run, strategy, guarantee, fingerprint,
                    sentence, explanation, to_accept, plan_hash, plan, plan_run, command, folder,
                    runs, after, folder_replays, command_replays, runs_before, events, shrunk_events,

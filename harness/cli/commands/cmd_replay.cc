@@ -14,6 +14,8 @@
 #include "harness/campaign/replay/recorded.h"
 #include "harness/campaign/replay/replay_pass.h"
 #include "harness/campaign/replay/saved_options.h"
+#include "harness/campaign/replay/store_output.h"
+#include "harness/campaign/replay/varied_replays.h"
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/documents/commands.h"
 #include "harness/cli/interrupt.h"
@@ -170,6 +172,7 @@ ExitCode run_replay(const ReplayArguments& a) {
                                                          .instance = "replay",
                                                          .asked = asked},
                                                         judging->settings);
+  Backend& store = **backend;
   Runner runner(*std::move(backend), options);
   const std::set<std::string> classes_then = recorded->classes(options);
 
@@ -184,10 +187,29 @@ ExitCode run_replay(const ReplayArguments& a) {
   const std::uint32_t once_or_more =
       (recorded->compares() || has_script) && !a.debug ? times_again(runner, recorded->plan) : 1;
   const std::uint32_t times = a.times > 0 ? a.times : once_or_more;
+  // Of the last run. Only a run that `has_passed` stays the last one.
+  const auto show = [&](const Plan& ran, const Report& report, bool has_passed) {
+    const Plan plan = runner.explicit_plan(ran);
+    History history = runner.history();
+    auto logs = owner == nullptr ? std::vector<ServerLog>() : owner->server_logs();
+    if (!has_passed && !a.json && !a.verbose) {
+      add_store_output(
+          store, report, [&] { return runner.run(plan); }, history);
+    }
+    Shown one = shown_run(report, history, a.verbose || has_passed);
+    one.text += notes_section(plan, history, report);
+    // The stack of a crash is not among the calls.
+    if (history.output.empty() || failure_in(history) != nullptr) one.logs = std::move(logs);
+    // What holds in one run that came out well says nothing.
+    if (has_passed && tally.is_missed()) one.text.resize(one.text.find('\n') + 1);
+    if (a.json) one.json = report_members(report, history);
+    if (simulation != nullptr) add_steps(*simulation, one);
+    return one;
+  };
   Worth best = Worth::kNothing;
   Shown shown;
   ReplayPass pass(recorded->file ? &recorded->file->history : nullptr);
-  for (; tally.tries < times; ++tally.tries) {
+  for (; tally.tries < times && !runner.abandoned(); ++tally.tries) {
     if (tally.tries > 0 && interrupt.requested()) {
       tally.cut_short = interrupted_by();
       break;
@@ -217,17 +239,20 @@ ExitCode run_replay(const ReplayArguments& a) {
       doubt(why_missed(times, spec, times_again(runner) > 1 && !always_failed(*recorded, a.path)),
             made.report);
     }
-    shown = shown_run(made.report, runner.history(),
-                      a.verbose || worth < Worth::kBreaks || tally.is_missed());
-    shown.text +=
-        notes_section(runner.explicit_plan(recorded->plan), runner.history(), made.report);
-    if (owner != nullptr) shown.logs = owner->server_logs();
-    // What holds in one run that came out well says nothing.
-    if (tally.is_missed()) shown.text.resize(shown.text.find('\n') + 1);
-    if (a.json) shown.json = report_members(made.report, runner.history());
-    if (simulation != nullptr) add_steps(*simulation, shown);
+    shown = show(recorded->plan, made.report, worth < Worth::kBreaks);
   }
   tally.problem = pass.problem();
+  if (tally.is_missed() && tally.problem.empty() && a.times == 0 && !a.debug) {
+    RunResult last;
+    const VariedReplays varied = replay_variations(recorded->plan, store, [&](const Plan& one) {
+      return last = interrupt.requested() ? RunResult{.failure = RunFailure{}} : runner.run(one);
+    });
+    if (varied.failing) {
+      tally.problem = kOnlyVariationFails;
+      shown = show(*varied.failing, last.report, false);
+      shown.text.insert(0, "  " + tally.problem + '\n');
+    }
+  }
   pass_on(shown.logs);
   print(a.json ? replay_to_json(std::move(shown.json), tally)
                : replay_to_text(tally) + shown.text + shown.last_line);

@@ -205,6 +205,7 @@ std::string known_lines(const CampaignResult& result, const std::string& file) {
     text += fmt::format("  {:<20} in {}, {}{}\n", known.fingerprint, counted(known.runs, "run"),
                         known.text(), known.is_over ? " (expired, so it counts as a failure)" : "");
   }
+  text += broad_warnings(result.known);
   std::string others;
   for (const FoundViolation& found : result.found) {
     for (const std::string& line : lines_of(found.to_accept)) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "checker/model/table_offer.h"
@@ -33,7 +34,7 @@ std::vector<Bar> bars_of(const std::vector<ShownCall>& calls) {
   std::multimap<Position, std::size_t*> ends;
   bars.reserve(calls.size());
   for (const ShownCall& call : calls) {
-    if (call.kind == ShownCall::Kind::kGap) continue;
+    if (call.kind == ShownCall::Kind::kGap || call.kind == ShownCall::Kind::kOutput) continue;
     Bar& bar = bars.emplace_back(Bar{&call});
     ends.emplace(call.start, &bar.from);
     ends.emplace(std::max(call.start, call.end), &bar.to);
@@ -59,6 +60,23 @@ void draw_links(const std::vector<ShownLink>& links, std::map<Position, Placed> 
   }
 }
 
+/// One client's calls below each other, with the faults between them.
+void draw_sequence(const std::vector<Bar>& bars, Canvas& canvas) {
+  double y = kMargin;
+  for (const Bar& bar : bars) {
+    const ShownCall& call = *bar.call;
+    const double width = Canvas::width_of(call.text) + 12;
+    canvas.box(kMargin, y, width, kLineHeight * 1.2, call.is_involved,
+               call.kind == ShownCall::Kind::kFault);
+    canvas.label(kMargin + 6, y + kLineHeight * 0.6, call.text);
+    y += kLineHeight * 1.5;
+    if (call.expected.empty()) continue;
+    canvas.label(kMargin + 6, y + kLineHeight * 0.3, "expected " + call.expected, true);
+    y += kLineHeight;
+  }
+  canvas.note(kMargin, y + kLineHeight / 2, "time runs down");
+}
+
 void draw_timeline(const Counterexample& shown, Canvas& canvas) {
   constexpr double kLeft = 110;
   const double least_step = shown.links.empty() ? 10 : 38;
@@ -76,6 +94,13 @@ void draw_timeline(const Counterexample& shown, Canvas& canvas) {
       x[place] = std::max(x[place], x[bar.from] + text + 2 * kPadding);
     }
   }
+  // Lanes say nothing of one client, and would push the failing call off the screen.
+  constexpr double kScreenWidth = 900;
+  std::set<std::string> clients;
+  for (const Bar& bar : bars) clients.insert(bar.call->client);
+  clients.erase("");
+  if (clients.size() == 1 && shown.links.empty() && x.back() > kScreenWidth)
+    return draw_sequence(bars, canvas);
   // A lane has another row wherever its bars overlap, as faults may.
   std::map<std::string, std::vector<std::vector<const Bar*>>> lanes;
   for (const Bar& bar : bars) {

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <cmath>
+#include <cstdint>
 #include <numbers>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "checker/explain/counterexample.h"
 #include "harness/report/conflict/conflict_svg.h"
@@ -70,16 +70,6 @@ class Canvas {
     double y = 0;
   };
 
-  /// A label that stays readable where lines cross it.
-  void label_over(double x, double y, std::string_view text, bool is_marked) {
-    add(body_,
-        "<rect x=\"{:.0f}\" y=\"{:.0f}\" width=\"{:.0f}\" height=\"15\" class=\"cc-hole\" "
-        "fill=\"#fff\" opacity=\"0.85\"/>\n",
-        x - 2, y - 8, width_of(text) + 4);
-    label(x, y, text, is_marked);
-    labels_.push_back({{x, y}, x + width_of(text)});
-  }
-
   void note(double x, double y, std::string_view text) {
     add(body_, "<text x=\"{:.0f}\" y=\"{:.0f}\" class=\"cc-soft\" fill=\"#555\">{}</text>\n", x,
         y + 4, markup(text));
@@ -94,16 +84,23 @@ class Canvas {
     extend(x, bottom);
   }
 
-  /// It ends in a point if it `arrives`, and otherwise in a cross. `title` shows under the pointer.
-  void message(Point from, Point to, bool matters, bool arrives, std::string_view title) {
+  enum class Fate : std::uint8_t { kReceived, kOnItsWay, kMissing };
+
+  /// It ends in a cross if it is missing, and otherwise in a point. `title` shows under the
+  /// pointer.
+  void message(Point from, Point to, bool matters, Fate fate, std::string_view title) {
+    const bool arrives = fate == Fate::kReceived;
     add(body_,
         "<g data-message=\"{}\" opacity=\"{}\"><title>{}</title>"
         "<path d=\"M{:.0f} {:.0f}{}{:.0f} {:.0f}\" fill=\"none\" class=\"cc-node\" stroke=\"#111\" "
         "stroke-width=\"{}\"{}/>",
-        arrives ? "received" : "missing", matters ? 1.0 : 0.25, markup(title), from.x, from.y,
+        arrives                  ? "received"
+        : fate == Fate::kMissing ? "missing"
+                                 : "on-its-way",
+        matters ? 1.0 : 0.25, markup(title), from.x, from.y,
         from.x == to.x ? fmt::format("Q{:.0f} {:.0f} ", from.x + 30, from.y) : "L", to.x, to.y,
         matters ? 1.5 : 1.0, arrives ? "" : " stroke-dasharray=\"5 3\"");
-    if (arrives) {
+    if (fate != Fate::kMissing) {
       point(from, to, "cc-ink", "#111", matters ? 10 : 6);
     } else {
       add(body_,
@@ -126,28 +123,6 @@ class Canvas {
         markup(rule), from.x - 4, from.y, bend.x, bend.y, end.x, end.y);
     point(bend, end, "cc-brokenfill", "#b00020", 11);
     body_ += "</g>\n";
-    curves_.push_back({from, bend, end, std::string(rule)});
-  }
-
-  /// Call it after all other labels: each rule goes where its arrow has room beside it.
-  void label_causes() {
-    for (const auto& [from, bend, end, rule] : curves_) {
-      for (const double t : {0.5, 0.35, 0.65, 0.2, 0.8, 0.1, 0.9}) {
-        const auto along = [t](double a, double b, double c) {
-          return std::lerp(std::lerp(a, b, t), std::lerp(b, c, t), t);
-        };
-        const Point place{
-            along(from.x, bend.x, end.x) - 24,
-            along(from.y, bend.y, end.y) + (bend.x < std::min(from.x, end.x) ? 0 : 10)};
-        const auto covers = [place, right = place.x + width_of(rule)](const Label& other) {
-          return std::abs(other.start.y - place.y) < 16 && other.start.x < right + 2 &&
-                 place.x < other.right + 2;
-        };
-        if (std::ranges::any_of(labels_, covers)) continue;
-        label_over(place.x, place.y, rule, true);
-        break;
-      }
-    }
   }
 
   [[nodiscard]] std::string finish(const Counterexample& shown, SvgUse use,
@@ -158,17 +133,6 @@ class Canvas {
   }
 
  private:
-  struct Curve {
-    Point from{};
-    Point bend{};
-    Point end{};
-    std::string rule{};
-  };
-  struct Label {
-    Point start{};
-    double right = 0;
-  };
-
   /// The head of an arrow that ends at `to`.
   void point(Point from, Point to, std::string_view style, std::string_view colour, double length) {
     add(body_,
@@ -183,8 +147,6 @@ class Canvas {
     height_ = std::max(height_, y);
   }
 
-  std::vector<Curve> curves_{};
-  std::vector<Label> labels_{};  // of `label_over`
   std::string body_{};
   double width_ = 0;
   double height_ = 0;

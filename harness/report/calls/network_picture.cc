@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 
+#include "checker/explain/network_story.h"
 #include "checker/model/table_offer.h"
 #include "harness/store/network_steps.h"
 
@@ -15,27 +16,31 @@ using pictures::Canvas;
 using pictures::kLineHeight;
 using pictures::kMargin;
 
-constexpr double kFirstLane = 130;
-constexpr double kLaneGap = 290;
-constexpr double kLabelledRow = 26;
+constexpr double kFirstLane = 120;
+constexpr double kLaneGap = 115;
+constexpr double kLabelledRow = 22;
 constexpr double kPlainRow = 3;
-constexpr std::size_t kLaneLabelMax = 33;
 // A failure may follow thousands of heartbeats. The last ones are drawn.
 constexpr std::size_t kPlainArrowsMax = 200;
 
+/// Arrows run between the lanes, and all text stands in a column to their right.
 class NetworkPicture {
  public:
   NetworkPicture(const Counterexample& shown, const History& history, Canvas& canvas)
       : shown_(shown),
+        history_(history),
         canvas_(canvas),
         nodes_(std::clamp(offer_in(history).network->nodes, 1U, 16U)) {
     Position until = 0;
     for (const ShownCall& line : shown.calls) {
+      if (line.kind == ShownCall::Kind::kOutput) continue;
       if (line.ms) lines_[line.start] = &line;
+      last_ms_ = std::max(last_ms_, line.ms.value_or(0));
       until = std::max({until, line.start, line.node && line.end != kNever ? line.end : 0});
     }
     for (const NetworkEvent& event : history.network_events) {
       if (event.at > until + 2) break;
+      if (event.at <= until) last_ms_ = std::max(last_ms_, event.ms);
       if (event.kind == NetworkEvent::Kind::kSend) sends_[event.at] = &event;
       if (event.kind == NetworkEvent::Kind::kReceipt) receipts_.emplace(event.cause, &event);
     }
@@ -50,23 +55,22 @@ class NetworkPicture {
     }
     for (const auto& [at, send] : sends_) draw_message(*send);
     for (const ShownLink& link : shown_.links) draw_link(link);
-    for (const auto& [at, send] : sends_) label_message(*send);
     double last_ms = -1;
     for (const auto& [at, line] : lines_) {
       if (std::exchange(last_ms, *line->ms) != *line->ms)
         canvas_.note(kMargin, rows_[at], fmt::format("{} ms", *line->ms));
       draw_line(*line);
     }
-    canvas_.label_causes();
     canvas_.note(
         kMargin, bottom_ + kLineHeight,
         fmt::format(
-            "time runs down; a cross marks a message that has not arrived{}",
+            "time runs down; a cross marks a message that is lost or held{}",
             left_out_ == 0 ? "" : fmt::format("; {} earlier messages are left out", left_out_)));
   }
 
  private:
   [[nodiscard]] static double x_of(std::uint32_t node) { return kFirstLane + kLaneGap * node; }
+  [[nodiscard]] double text_column() const { return x_of(nodes_ - 1) + 50; }
 
   void leave_out_early_messages() {
     std::size_t plain = 0;
@@ -84,8 +88,7 @@ class NetworkPicture {
     };
     for (const auto& [at, send] : sends_) need(at, kPlainRow);
     for (const auto& [sent, receipt] : receipts_) {
-      if (sends_.contains(sent))
-        need(receipt->at, lines_.contains(sent) ? kLabelledRow / 2 : kPlainRow);
+      if (sends_.contains(sent)) need(receipt->at, kPlainRow);
     }
     for (const auto& [at, line] : lines_) {
       need(at, kLabelledRow + (line->expected.empty() ? 0 : kLineHeight));
@@ -106,19 +109,15 @@ class NetworkPicture {
     const Canvas::Point from{x_of(send.from), rows_[send.at]};
     const auto [first, last] = receipts_.equal_range(send.at);
     for (auto receipt = first; receipt != last; ++receipt) {
-      canvas_.message(from, {x_of(send.to), rows_[receipt->second->at]}, matters, true, title);
+      canvas_.message(from, {x_of(send.to), rows_[receipt->second->at]}, matters,
+                      Canvas::Fate::kReceived, title);
     }
     if (first == last)
-      canvas_.message(from, {x_of(send.to) + (send.to > send.from ? -40 : 40), from.y + kPlainRow},
-                      matters, false, title);
-  }
-
-  void label_message(const NetworkEvent& send) {
-    if (!lines_.contains(send.at)) return;
-    const Canvas::Point from{x_of(send.from), rows_[send.at]};
-    const std::string text = shortened(send.text, kLaneLabelMax);
-    canvas_.label_over(send.to < send.from ? from.x - 12 - Canvas::width_of(text) : from.x + 12,
-                       from.y - 9, text, false);
+      canvas_.message(from, {x_of(send.to) + (send.to >= send.from ? -40 : 40), from.y + kPlainRow},
+                      matters,
+                      is_on_its_way(send, last_ms_, history_) ? Canvas::Fate::kOnItsWay
+                                                              : Canvas::Fate::kMissing,
+                      title);
   }
 
   void draw_link(const ShownLink& link) {
@@ -131,25 +130,27 @@ class NetworkPicture {
     const bool changes_lane = from->second->node != to->second->node && end < link.to;
     canvas_.cause({x_of(*from->second->node), rows_[changes_lane ? end : link.from]},
                   {x_of(*to->second->node), rows_[link.to]}, to_string(link.why));
+    canvas_.label(text_column() - 24, rows_[link.to], to_string(link.why), true);
   }
 
   void draw_line(const ShownCall& line) {
     const double y = rows_[line.start];
-    if (line.kind == ShownCall::Kind::kMessage) return;
+    if (line.kind == ShownCall::Kind::kMessage)
+      return canvas_.note(text_column() + 16, y, shortened(line.text, pictures::kLabelMax));
     if (!line.node) {
-      canvas_.box(kFirstLane - 30, y - 10, kLaneGap * (nodes_ - 1) + 60, 20, line.is_involved,
-                  true);
-      return canvas_.label_over(kFirstLane + 12, y, line.text, line.is_involved);
+      canvas_.box(kFirstLane - 20, y - 3, kLaneGap * (nodes_ - 1) + 40, 6, line.is_involved, true);
+      return canvas_.label(text_column(), y, line.text, line.is_involved);
     }
-    const double x = x_of(*line.node);
     const double end = line.end == kNever ? bottom_ : rows_[line.end];
-    canvas_.box(x - 4, y - 5, 8, end - y + 5, line.is_involved, line.end == kNever);
-    canvas_.label_over(x + 12, y, line.client + ": " + line.text, false);
+    canvas_.box(x_of(*line.node) - 4, y - 5, 8, end - y + 5, line.is_involved, line.end == kNever);
+    canvas_.label(text_column(), y,
+                  fmt::format("{} at {}: {}", line.client, node_name(*line.node), line.text));
     if (!line.expected.empty())
-      canvas_.label_over(x + 12, y + kLineHeight, "expected " + line.expected, true);
+      canvas_.label(text_column(), y + kLineHeight, "expected " + line.expected, true);
   }
 
   const Counterexample& shown_;
+  const History& history_;
   Canvas& canvas_;
   const std::uint32_t nodes_;
   std::map<Position, const ShownCall*> lines_{};
@@ -157,6 +158,7 @@ class NetworkPicture {
   std::multimap<Position, const NetworkEvent*> receipts_{};  // by their send
   std::map<Position, double> rows_{};
   double bottom_ = 0;
+  double last_ms_ = 0;
   std::size_t left_out_ = 0;
 };
 

@@ -33,21 +33,25 @@ Fate fate_of(const Datum& call) {
   return found == kFates.end() ? Fate{} : *found;
 }
 
+/// Creating, renaming and removing change a directory, and not a file. They share a column.
+std::string column_of(const Datum& call) {
+  return call["call"] == "change" ? "names in the folder" : call["file"].text();
+}
+
 /// The files that get a column: those that lost something, and then the ones used last. They are in
 /// the order of their first calls.
 std::vector<std::string> file_columns(const std::vector<Datum>& calls) {
   std::vector<std::string> chosen;
   for (const bool only_losses : {true, false}) {
     for (auto call = calls.rbegin(); call != calls.rend(); ++call) {
-      const std::string& file = (*call)["file"].text();
+      const std::string file = column_of(*call);
       if (file.empty() || chosen.size() == kFileColumnsMax) continue;
       if (only_losses && !fate_of(*call).is_loss) continue;
       if (std::ranges::count(chosen, file) == 0) chosen.push_back(file);
     }
   }
   std::ranges::sort(chosen, {}, [&calls](const std::string& file) {
-    return std::ranges::find_if(calls,
-                                [&](const Datum& one) { return one["file"].text() == file; });
+    return std::ranges::find_if(calls, [&](const Datum& one) { return column_of(one) == file; });
   });
   return chosen;
 }
@@ -65,7 +69,7 @@ std::string file_call_text(const Datum& call) {
 }
 
 void add_file_call(const Datum& call, const std::vector<std::string>& files, std::string& out) {
-  const std::string& file = call["file"].text();
+  const std::string file = column_of(call);
   add(out, "<tr class=\"{}\">", fate_of(call).is_loss ? "broken" : "");
   if (std::ranges::count(files, file) == 0) {
     add(out, "<td colspan=\"{}\">{}{}</td>", std::max<std::size_t>(files.size(), 1),

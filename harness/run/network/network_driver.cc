@@ -252,7 +252,12 @@ bool NetworkDriver::flush() {
 // ignored.
 void NetworkDriver::take_steps() {
   auto ended = report_.ended.begin();
+  auto passed = report_.passed.begin();
   const auto take_ends_before = [&](Position tick) {
+    for (; passed != report_.passed.end() && passed->tick < tick; ++passed) {
+      if (passed->call < places_.size() && places_[passed->call] != kNoCall)
+        history_.api_calls[places_[passed->call]].node = passed->node % nodes_;
+    }
     for (; ended != report_.ended.end() && ended->at.tick < tick; ++ended) {
       if (ended->call >= places_.size())
         throw AdapterMisuse("the adapter has ended a call that was not made");

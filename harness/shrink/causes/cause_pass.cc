@@ -179,7 +179,7 @@ Cause cause_shown_by(const WrongRun& run, const std::string& features) {
 
 Cause find_cause(const Plan& plan, const History& history, const Violation& wrong,
                  const WrongTrial& trial, KnownCauses& causes) {
-  Cause unreduced{wrong.anomaly + ", not reduced"};
+  Cause unreduced{wrong.anomaly + std::string(kNotReduced)};
   if (plan.long_fault || is_on_network(history) || !wrong.failure) return unreduced;
   Plan plainest = in_sequence_up_to(wrong.failure->call, plan, history);
   std::optional<WrongRun> last = trial(plainest, wrong.anomaly);

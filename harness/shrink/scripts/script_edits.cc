@@ -51,6 +51,21 @@ CallScript as_they_stand(CallScript script) {
   return with_all_spans(std::move(script));
 }
 
+CallScript without_faults(CallScript script, FaultKind kind) {
+  std::uint32_t waited_ms = 0;
+  for (ScriptEntry& entry : script) {
+    entry.timing.after_ms = std::min(entry.timing.after_ms + waited_ms, kNetworkWaitMsMax);
+    waited_ms = entry.change.fault == kind ? entry.timing.after_ms : 0;
+    if (std::erase_if(entry.faults, [kind](const ScriptFault& one) { return one.kind == kind; }) >
+        0)
+      entry.draws.clear();
+  }
+  return sublist(script, [kind](const ScriptEntry& entry) {
+    return entry.change.fault != kind &&
+           (entry.kind != ScriptEntry::Kind::kFault || !entry.faults.empty());
+  });
+}
+
 CallScript fault_alone(const ScriptEntry& entry) {
   if (entry.faults.size() != 1 || !stands_alone(entry.faults[0].kind)) return {};
   return {{.kind = ScriptEntry::Kind::kFault,

@@ -25,6 +25,9 @@ namespace causalcheck {
 /// The same in the order in which they are listed.
 [[nodiscard]] CallScript as_they_stand(CallScript script);
 
+/// The same calls at the same times, without the faults of `kind`.
+[[nodiscard]] CallScript without_faults(CallScript script, FaultKind kind);
+
 /// The fault of `entry` as an entry of its own. Empty unless it has just one, which can stand
 /// alone.
 [[nodiscard]] CallScript fault_alone(const ScriptEntry& entry);

@@ -18,8 +18,10 @@
 #include "harness/shrink/scripts/simpler_invocations.h"
 #include "harness/shrink/scripts/simpler_names.h"
 #include "harness/shrink/scripts/simpler_scripts.h"
+#include "harness/shrink/scripts/variations.h"
 #include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/script_rules.h"
+#include "harness/workload/plan/shape_draws.h"
 
 namespace causalcheck {
 namespace {
@@ -52,7 +54,7 @@ class ScriptShrinker {
 
   /// False if the budget ran out first.
   bool run(const FailedScript& failed, const Symptom& symptom) {
-    if (offer_.network) return run_on_network();
+    if (offer_.network) return run_on_network(failed);
     if (calls_in_bursts(script()) > 0) return run_on_burst();
     drop_long_faults();
     const CallScript whole = script();
@@ -67,6 +69,13 @@ class ScriptShrinker {
       if (!trials_.attempt_rare(up_to_failure(whole), 0.5) && !trials_.attempt_rare(whole, 1))
         return false;
     }
+    const bool is_table_in_folder = !failed.interrupting_cuts.empty() && is_of_api(script());
+    if (is_table_in_folder) {
+      drop_kinds_of_fault();
+      move_cuts_between_calls();
+      trials_.stop_at(failed.is_small_enough);
+      if (script().size() > kReadableScript) find_short_in_folder();
+    }
     const auto attempt = [this](const CallScript& one) { return trials_.attempt(one); };
     if (keys_written_in(script()) > kKeysOfAShortRun && !has_overlaps(script())) {
       attempt(up_to_failure(script()));
@@ -77,6 +86,7 @@ class ScriptShrinker {
     reduce(0.5);
     if (script().size() > kSmallScript && !trials_.is_steady()) guess_with_delays();
     reduce();
+    if (is_table_in_folder && move_cuts_between_calls()) reduce();
     simplify();
     trials_.measure();
     if (!trials_.is_steady()) reduce();
@@ -128,12 +138,16 @@ class ScriptShrinker {
     return is_finished;
   }
 
-  bool run_on_network() {
+  bool run_on_network(const FailedScript& failed) {
     if (!trials_.attempt(CallScript(script()), kRoundsOfTheWhole)) return false;
+    trials_.attempt(up_to_failure(script()));
+    drop_kinds_of_fault();
+    trials_.stop_at(failed.is_small_enough);
     drop_options();
     for (CallScript before; before != script() && !trials_.is_spent();) {
       before = script();
       reduce_network_script(trials_, offer_.network->nodes);
+      if (script().size() > 2 * kSmallScript) find_short_on_network();
       if (script().size() > kReadableScript) continue;
       for (std::size_t place = script().size(); place-- > 0;) {
         while (first_of(smaller_at(script(), place)) || first_of(plainer_at(script(), place))) {
@@ -148,6 +162,70 @@ class ScriptShrinker {
     trials_.attempt(with_first_handles(script()));
     trials_.measure();
     return !trials_.is_spent();
+  }
+
+  /// Kinds that destroy something go first, so that a failure keeps the mildest that it can.
+  void drop_kinds_of_fault() {
+    using enum FaultKind;
+    for (const FaultKind kind : {kCorruption, kIoError, kPowerLoss, kCrash, kSkew, kDuplicate,
+                                 kReset, kPause, kReorder, kPartition, kLoss, kDelay}) {
+      if (faults_in(script()).contains(kind)) trials_.attempt(without_faults(script(), kind));
+    }
+  }
+
+  /// Tries each crash and power loss in place of the call that it interrupts, and then after it.
+  bool move_cuts_between_calls() {
+    const auto is_cut = [](const ScriptEntry& entry) {
+      return entry.is_call() && entry.faults.size() == 1 && !entry.draws.empty() &&
+             FaultSet{FaultKind::kCrash, FaultKind::kPowerLoss}.contains(entry.faults[0].kind);
+    };
+    if (std::ranges::none_of(script(), is_cut)) return false;
+    std::vector<CallScript> moved(2, script());
+    for (std::size_t i = 0; i < script().size(); ++i) {
+      if (!is_cut(script()[i])) continue;
+      moved[1][i].draws.clear();
+      moved[0][i] = fault_alone(moved[1][i]).front();
+    }
+    return first_of({as_they_stand(moved[0]), moved[1]});
+  }
+
+  // Deleting calls moves the faults after them, so a long failure may resist although a short one
+  // exists. The next two keep a few calls, and place the faults anew.
+
+  void find_short_in_folder() {
+    constexpr std::uint32_t kRounds = 12;
+    const CallScript whole = up_to_failure(script());
+    const auto fault = std::find_if(whole.rbegin(), whole.rend(),
+                                    [](const ScriptEntry& entry) { return !entry.faults.empty(); });
+    if (fault == whole.rend()) return;
+    const std::chrono::nanoseconds until = trials_.elapsed() + time_ / 4;
+    for (const std::ptrdiff_t calls : {2, 16}) {
+      const CallScript near = sublist(whole, [&](const ScriptEntry& entry) {
+        return entry.is_involved || (&entry <= &*fault && &*fault - &entry <= calls);
+      });
+      if (trials_.attempt(near)) return;
+      for (std::uint32_t round = 0; round < kRounds && trials_.elapsed() < until; ++round) {
+        if (trials_.attempt(varied_in_folder(near, round))) return;
+      }
+    }
+  }
+
+  void find_short_on_network() {
+    constexpr std::uint32_t kRounds = 100;
+    const std::chrono::nanoseconds until = trials_.elapsed() + time_ / 4;
+    ShapeDraws draws(0);
+    for (std::uint32_t round = 0; round < kRounds && trials_.elapsed() < until; ++round) {
+      Plan plan = trials_.base();
+      std::set<const ScriptEntry*> dropped;
+      for (std::size_t i = 0; i < settle_in(script()); ++i) {
+        const ScriptEntry& entry = script()[i];
+        if (entry.is_call() && !entry.is_involved && !draws.one_in(3)) dropped.insert(&entry);
+      }
+      if (dropped.empty()) continue;
+      plan.script =
+          sublist(script(), [&](const ScriptEntry& one) { return !dropped.contains(&one); });
+      if (trials_.attempt(varied_on_network(plan, offer_.network->nodes, round).script)) return;
+    }
   }
 
   /// Accepts the first of `candidates` that fails.

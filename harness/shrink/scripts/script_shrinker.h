@@ -13,6 +13,8 @@ struct FailedScript {
   Report report{};
   std::vector<std::vector<std::uint32_t>> interrupting_cuts{};  // see OwnsFolder
   bool may_be_rare = true;  // so that hundreds of runs are worth their time
+  /// If set, shrinking ends at a run that it accepts, once the needless kinds of fault have gone.
+  std::function<bool(const History&)> is_small_enough{};
 };
 
 /// The failed run of `plan`. If the plan is too old to have a script, the history gives it one.

@@ -29,6 +29,7 @@ constexpr std::uint32_t kLateSites = 32;
 // No candidate begins another round after this share of the time.
 constexpr double kShareOfOneCandidate = 0.05;
 constexpr double kShareOfTheWhole = 0.5;
+constexpr double kShareOfTheCause = 0.5;
 // A saved race gets extra tries as long as all of them take about this time.
 constexpr std::chrono::duration<double> kTimeOfAReplay{5};
 // A rate is known well enough after so many failures, runs or seconds.
@@ -109,7 +110,8 @@ std::uint32_t ScriptTrials::rounds_for(const Plan& plan, const CallScript& scrip
 
 bool ScriptTrials::must_stop() const {
   return has_no_runner_ || runs_ - runs_of_cause_ >= options_.runs_max ||
-         (options_.stop != nullptr && options_.stop->load());
+         (options_.stop != nullptr && options_.stop->load()) ||
+         (best_ && is_small_enough_ && is_small_enough_(best_->history.history));
 }
 
 bool ScriptTrials::is_spent() const {
@@ -141,7 +143,7 @@ std::optional<Cause> ScriptTrials::name_cause(const Plan& plan, const History& h
   bool is_cut_short = false;
   const auto try_plan = [&](const Plan& one,
                             const std::string& anomaly) -> std::optional<WrongRun> {
-    is_cut_short = is_cut_short || must_stop() || !is_before(1);
+    is_cut_short = is_cut_short || must_stop() || !is_before(kShareOfTheCause);
     if (is_cut_short || !bounds.allow(one.script)) return std::nullopt;
     const std::optional<Trial> trial = run_once(one, nullptr);
     runs_of_cause_ = runs_;
@@ -153,7 +155,6 @@ std::optional<Cause> ScriptTrials::name_cause(const Plan& plan, const History& h
   };
   KnownCauses causes;
   Cause cause = find_cause(plan, history, wrong, try_plan, causes);
-  began_ = Clock::now();
   // What a long life has lost so far is worth keeping. It may have gained calls, too, since its
   // bulk writes are spelled out.
   const bool is_life = keys_written_in(script_) > kKeysOfAShortRun;
@@ -173,7 +174,9 @@ bool ScriptTrials::fails(const Plan& plan, Guide* guide) {
   if (!trial) return false;
   Runner& runner = trial->on.runner;
   const RunResult& run = trial->result;
-  if (!symptom_.is_shown_by(run) || !symptom_.is_legal(runner.bare_history())) return false;
+  if (!symptom_.is_shown_by(run) || !symptom_.is_legal(runner.bare_history()) ||
+      symptom_.is_other_bug(run.report, runner.bare_history()))
+    return false;
   last_.plan = runner.explicit_plan(plan);
   last_.history = runner.history_file(plan);
   last_.report = run.report;

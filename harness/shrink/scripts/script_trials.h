@@ -53,8 +53,8 @@ class ScriptTrials {
   bool attempt_anyway(const CallScript& script);
   /// Accepts `script` if it fails at all in many runs, before `share` of the time is used.
   bool attempt_rare(const CallScript& script, double share);
-  /// The cause of `wrong`, which `history` of `plan` has shown. Its runs have a budget of their
-  /// own. None if that runs out. A plainer script that shows the cause is accepted.
+  /// The cause of `wrong`, which `history` of `plan` has shown. Its runs may take half of the
+  /// time. None if that runs out. A plainer script that shows the cause is accepted.
   std::optional<Cause> name_cause(const Plan& plan, const History& history, const Violation& wrong);
   /// Runs the best script until its failure rate is roughly known.
   void measure();
@@ -75,6 +75,10 @@ class ScriptTrials {
   void expect_lag() { may_lag_ = true; }
   /// The runs are on threads, but each plan always does the same, so that one run decides.
   void expect_repeats() { repeats_ = true; }
+  /// No more runs are made once `is_small_enough` accepts the best one. It may be null.
+  void stop_at(std::function<bool(const History&)> is_small_enough) {
+    is_small_enough_ = std::move(is_small_enough);
+  }
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -100,7 +104,7 @@ class ScriptTrials {
   const bool on_threads_;
   const Symptom& symptom_;
   const ShrinkOptions& options_;
-  Clock::time_point began_ = Clock::now();
+  const Clock::time_point began_ = Clock::now();
   const std::uint64_t calls_before_;
   Plan base_;  // without a script
   CallScript script_{};
@@ -115,7 +119,8 @@ class ScriptTrials {
   std::map<std::string, std::uint32_t> rounds_given_{};  // by the hash of the plan
   std::uint64_t candidates_ = 0;
   std::uint64_t runs_ = 0;
-  std::uint64_t runs_of_cause_ = 0;  // of those; naming it has a budget of its own
+  std::uint64_t runs_of_cause_ = 0;  // of those; they do not count against ShrinkOptions::runs_max
+  std::function<bool(const History&)> is_small_enough_{};
   bool may_lag_ = false;
   bool repeats_ = false;
   bool has_no_runner_ = false;

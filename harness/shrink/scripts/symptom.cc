@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "checker/explain/explain_calls.h"
+#include "checker/judge/failure_cause.h"
 #include "checker/model/model.h"
+#include "checker/model/table_offer.h"
 #include "harness/run/record/call_groups.h"
 #include "harness/shrink/replay/classes.h"
 #include "harness/workload/plan/script_rules.h"
@@ -57,6 +59,14 @@ void mark_final_read(const std::string& key, CallScript& script) {
   }
 }
 
+/// Empty if the store has not failed, or has no frames.
+std::string top_frame_of_failure(const History& history) {
+  const FaultWindow* const failure = failure_in(history);
+  std::string detail = failure == nullptr ? "" : failure->detail;
+  const std::vector<std::string> frames = take_frames(detail);
+  return frames.empty() ? "" : frames.front();
+}
+
 }  // namespace
 
 std::set<OperationIndex> involved_operations(const History& history, const Violation& violation) {
@@ -96,6 +106,15 @@ Symptom::Symptom(std::string kind, const Report& report, const History& history,
       is_of_keys_(keeps_only_latest(history.declared)),
       bounds_(history) {
   if (const Violation* const own = broken_as(kind_, report, nullptr)) group_ = group_of(*own);
+  if (group_ != Group::kStoreFailed) return;
+  is_only_store_failure_ = all_violations(report).size() == 1;
+  // Two assertions of one function may have one fingerprint. The place of a signal varies.
+  if (is_on_network(history)) failed_at_ = top_frame_of_failure(history);
+}
+
+bool Symptom::is_other_bug(const Report& report, const History& history) const {
+  return (is_only_store_failure_ && all_violations(report).size() > 1) ||
+         (!failed_at_.empty() && top_frame_of_failure(history) != failed_at_);
 }
 
 Symptom::Group Symptom::group_of(const Violation& violation) const {

@@ -27,6 +27,9 @@ class Symptom {
   /// Whether the store's contract allows the calls of `history`. Otherwise its failure shows
   /// nothing.
   [[nodiscard]] bool is_legal(const History& history) const { return bounds_.contain(history); }
+  /// Whether a run that shows it would be reported as another bug: the store has failed in another
+  /// place, or a new kind of failure comes first.
+  [[nodiscard]] bool is_other_bug(const Report& report, const History& history) const;
   /// The fingerprint of that violation, or of the error.
   [[nodiscard]] std::string fingerprint_in(const Report& report) const;
   /// Whether a read returned a value that nobody wrote.
@@ -52,6 +55,8 @@ class Symptom {
   bool is_exact_;
   bool is_of_keys_;
   ContractBounds bounds_;
+  bool is_only_store_failure_ = false;
+  std::string failed_at_{};  // the top frame of the store's failure
 };
 
 /// The operations that `violation` names, and the writes of the messages that they name.

@@ -6,6 +6,7 @@
 #include <functional>
 #include <utility>
 
+#include "harness/store/output_marks.h"
 #include "harness/store/table/user_code.h"
 #include "harness/workload/plan/script_rules.h"
 
@@ -32,6 +33,10 @@ std::size_t checked_node_count(const NodeSet& set) {
         fmt::format("nodes needs a number from 2 to {}, not {}", kNodesMax, set.count));
   }
   return static_cast<std::size_t>(set.count);
+}
+
+void mark_node(Position tick, std::int64_t clock, std::uint32_t node) {
+  if (output_is_marked) write_mark(fmt::format("{} {} {} {}", kMarkOfNode, tick, clock, node));
 }
 
 }  // namespace
@@ -155,6 +160,7 @@ void NodeNetwork::run_event(const Turn& turn) {
   const Event event = std::exchange(queued, {.is_cancelled = true});
   free_events_.push_back(turn.event);
   if (is_cancelled) return;
+  mark_node(tick_, clock_, event.node);
   if (!node.life->is_alive) {
     if (event.kind == kCall)
       end(event.number, {ApiReply::Status::kRejected, node_name(event.node) + " is down"});
@@ -273,6 +279,7 @@ void NodeNetwork::connect(std::uint32_t a, std::uint32_t b) {
 }
 
 void NodeNetwork::start(std::uint32_t id) {
+  mark_node(tick_, clock_, id);
   NodeLife& life = lives_.emplace_back(*this, id, std::exchange(nodes_[id].kept, {}));
   nodes_[id].life = &life;
   // The store is made outside the table, so that its failed assertions are those of the start.
@@ -308,6 +315,7 @@ void NodeNetwork::crash(std::uint32_t id, bool keeps_messages) {
     if (!calls_[number].is_open || calls_[number].node != id) continue;
     end(number, {ApiReply::Status::kFailed, node_name(id) + " crashed"});
   }
+  mark_node(tick_, clock_, id);
   close(*node.life);
 }
 
@@ -398,6 +406,7 @@ void NodeNetwork::end(std::uint32_t number, ApiReply reply) {
   if (reply.status == ApiReply::Status::kRejected && made.tries > 1) {
     --made.tries;
     made.node = static_cast<std::uint32_t>((made.node + 1) % nodes_.size());
+    told_.passed.push_back({number, tick_, made.node});
     schedule(clock_, {.kind = Event::Kind::kCall, .node = made.node, .number = number});
     return;
   }

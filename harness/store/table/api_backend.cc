@@ -3,15 +3,18 @@
 
 #include <algorithm>
 #include <chrono>
+#include <csignal>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "checker/model/table_offer.h"
 #include "harness/run/record/call_session.h"
+#include "harness/store/call_breakpoint.h"
 #include "harness/store/key_value/key_value_backend.h"
 #include "harness/store/nodes/node_network.h"
 #include "harness/store/offers_api.h"
+#include "harness/store/output_marks.h"
 #include "harness/store/table/open_store.h"
 #include "harness/store/table/plain_store.h"
 #include "harness/store/table/user_code.h"
@@ -160,12 +163,19 @@ class ApiBackend final : public Backend,
 
   [[nodiscard]] Result<std::size_t> make_calls(std::span<ApiCall> calls) override {
     if (!store_) return not_open();
+    if (guard_ && output_is_marked) {
+      calls = calls_of_one_mark(calls);
+      for (const ApiCall& call : calls) write_mark(mark_of_call(call));
+    }
+    if (call_breakpoint.is_set()) calls = calls_of_one_mark(calls);
+    if (call_breakpoint.is_hit_by(calls)) std::raise(SIGTRAP);
     return guard_ ? guard_->make_calls(calls, send_) : send(calls);
   }
 
   [[nodiscard]] Result<void> run_network(const std::vector<NetworkStep>& steps,
                                          NetworkReport& report) override {
     if (!store_ || store_->network() == nullptr) return not_open();
+    if (call_breakpoint.is_hit_by(steps)) std::raise(SIGTRAP);
     store_->network()->perform(steps, report);
     return {};
   }
@@ -206,14 +216,17 @@ class ApiBackend final : public Backend,
 
   OpenApiStore& open_store(const RunInfo& run) {
     store_.reset();
+    if (output_is_marked) write_mark(kMarkOfOpen);
     store_ = std::make_unique<OpenApiStore>(
         make_, run.api_options.value_or(std::map<std::string, std::uint32_t>()), folder_,
         run.network_seed, run.traces_messages);
+    if (output_is_marked) write_mark(kMarkOfOther);
     return *store_;
   }
 
   // A call in this process always has an answer, so the removal has no error to report.
   void end_run() {
+    if (output_is_marked) write_mark(kMarkOfOther);
     if (guard_ && store_ && !plain_) static_cast<void>(guard_->remove_keys(send_));
     plain_.reset();
     store_.reset();

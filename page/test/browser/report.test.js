@@ -404,7 +404,7 @@ describe('without scripts', () => {
     const { url } = reportOf(dinner(), 'dinner');
     await browser.go(url);
     const text = await browser.run('return document.body.innerText');
-    assert.match(text, /Violated/);
+    assert.match(text, /Breaks/);
     assert.match(text, /A observed C2, which depends on B1, before B1\./);
     assert.match(text, /No order of these events is possible/);
     assert.match(text, /A read chat: C2 at offset 2 \[7\.\.8\]/);
@@ -522,7 +522,7 @@ describe('every fixture', () => {
       const reads = readFileSync(join(fixtures, name), 'utf8').startsWith('{"format"') ? [] : ['--reads', expected[name].reads];
       const { url } = reportOf(join(fixtures, name), name, ...reads);
       await open(browser, url);
-      const verdict = { holds: 'Holds', breaks: 'Violated' }[expected[name].verdict] ?? 'Unknown';
+      const verdict = { holds: 'Holds', breaks: 'Breaks' }[expected[name].verdict] ?? 'Unknown';
       assert.match(await browser.run(TEXT, 'h1'), new RegExp(verdict), name);
       assert.deepEqual(await browser.complaints(), [], name);
       assert.ok(await browser.run('return document.querySelectorAll(".row").length') > 0, name);

@@ -1,0 +1,73 @@
+#include "harness/campaign/replay/varied_replays.h"
+
+#include <algorithm>
+#include <chrono>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "checker/model/table_offer.h"
+#include "harness/shrink/scripts/variations.h"
+#include "harness/store/backend_powers.h"
+#include "harness/store/offers_api.h"
+#include "harness/workload/plan/plan_file.h"
+#include "harness/workload/plan/script_rules.h"
+
+namespace causalcheck {
+namespace {
+
+// Each run in a folder starts processes, and a run in virtual time takes milliseconds.
+constexpr std::uint32_t kVariationsInFolder = 24;
+constexpr std::uint32_t kVariationsInVirtualTime = 200;
+// A slow store gets only so many once the time is used.
+constexpr std::uint32_t kVariationsLeast = 8;
+constexpr std::chrono::seconds kVariationsTime{10};
+
+TableOffer offer_among(const FaultPowers& powers) {
+  return TableOffer(powers.api == nullptr ? Datum() : powers.api->api_offer());
+}
+
+}  // namespace
+
+VariedReplays replay_variations(const Plan& plan, Backend& backend,
+                                const std::function<RunResult(const Plan&)>& run) {
+  const FaultPowers powers = powers_of(backend);
+  const auto network = offer_among(powers).network;
+  VariedReplays replays;
+  if (plan.script.empty() || (!network && powers.folder == nullptr && powers.simulation == nullptr))
+    return replays;
+  const std::uint32_t rounds =
+      powers.folder != nullptr ? kVariationsInFolder : kVariationsInVirtualTime;
+  const std::uint32_t least = network && network->is_real_time ? 1 : kVariationsLeast;
+  const bool has_schedule =
+      powers.simulation != nullptr &&
+      (!plan.faults.empty() || std::ranges::any_of(plan.script, &ScriptEntry::start));
+  const auto until = std::chrono::steady_clock::now() + kVariationsTime;
+  std::set<std::string> tried{plan_hash(plan)};
+  for (std::uint32_t round = 0; round < rounds; ++round) {
+    if (tried.size() > least && std::chrono::steady_clock::now() > until) break;
+    Plan varied = network ? varied_on_network(plan, network->nodes, round) : plan;
+    if (powers.folder != nullptr) varied.script = varied_in_folder(plan.script, round);
+    if (has_schedule) {
+      varied.choices.reset();
+      varied.seed ^= round;
+    }
+    if (!validate(varied) || !tried.insert(plan_hash(varied)).second) continue;
+    const RunResult result = run(varied);
+    if (result.failure) break;
+    if (result.report.verdict == Verdict::kBreaks) return {replays.passed, std::move(varied)};
+    if (result.has_hung) break;
+    if (!result.report.cut_off) ++replays.passed;
+  }
+  return replays;
+}
+
+bool is_placed_exactly(const Plan& plan, Backend& backend) {
+  const FaultPowers powers = powers_of(backend);
+  if (plan.tries > 0) return false;
+  if (const auto network = offer_among(powers).network) return !network->is_real_time;
+  return powers.folder != nullptr && std::ranges::none_of(plan.script, &ScriptEntry::start) &&
+         varied_in_folder(plan.script, 0) != plan.script;
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,26 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "harness/shrink/scripts/script_shrinker.h"
+
+// Most bugs that need a fault show as the same wrong read. What tells them apart is the kinds of
+// fault that are left in the shrunk run.
+namespace causalcheck {
+
+/// Whether `history` of `backend` is of a table whose faults replay exactly: on a simulated network
+/// or in a folder. Elsewhere chance would decide which faults are left.
+[[nodiscard]] bool can_name_faults(const History& history, Backend& backend);
+
+/// Violation::needed_faults for a shrunk run. Users store their fingerprints.
+[[nodiscard]] std::vector<std::string> faults_left_in(const History& history);
+
+/// Shrinks `failed` for each of its violations that has no cause of its own, and sets their needed
+/// faults. It stops early for one that `is_familiar`. Returns whether it made any run.
+bool name_needed_faults(const RunnerSource& runners, const ShrinkOptions& options,
+                        const std::function<bool(const Violation&)>& is_familiar,
+                        FailedScript& failed);
+
+}  // namespace causalcheck
