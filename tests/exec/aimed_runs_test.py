@@ -71,7 +71,9 @@ class Aims(AimedRunsTest):
 
     def test_a_budget_runs_on_until_each_method_and_option_is_decided(self) -> None:
         result = self.fuzz(self.matrix("none", f"{OTHERS} {OF_MAP}"), f"{NO_TIME} --max-time 1h --strict --topics 4")
-        self.assertLess(result["counts"]["runs"], 15)
+        self.assertEqual(result["counts"]["runs"], 30)  # the minimum
+        counted = self.fuzz(self.matrix("none", f"{OTHERS} {OF_MAP}"), "--runs 2 --strict --topics 4")
+        self.assertLess(counted["counts"]["runs"], 15)
         self.assertIn("--max-time 3600s", result["command"])
 
     def test_each_fault_hits_and_each_choice_is_taken(self) -> None:
@@ -178,7 +180,7 @@ class Advice(AimedRunsTest):
     def test_unknown_is_short_and_names_an_option(self) -> None:
         self.table()
         for language, flags, advice in (("go", f"{NO_TIME} --faults heavy", r"Set Time: \d+ \* time.Second"),
-                                        ("rust", "--runs 1 --faults heavy", r"set \.runs\(100\)"),
+                                        ("rust", "--runs 2 --shard 1/2 --faults heavy", r"set \.runs\(100\)"),
                                         ("python", "--runs 2 --claim serializable", "the option claims")):
             said = self.said(language, flags, 2)
             self.assertRegex(said, advice)

@@ -137,5 +137,5 @@ class Costs(OnePathTest):
         self.assertIn("inNewProcess", self.read(self.breaks(FOLDER, "global", "--runs 200")["artifact"] + "/plan.json"))
 
     def test_the_first_run_does_not_wait_for_the_search_for_a_capacity(self) -> None:
-        self.fuzz(COUNTED, "none", "--time 1ms --max-time 1h")
+        self.fuzz(COUNTED, "none", "--runs 1")
         self.assertLess(int(self.read("calls")), 2000)
