@@ -375,6 +375,10 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     recorded_.filler_bytes = plan.workload.filler_bytes;
     recorder_.begin(recorded_, &checker_, holds_, views_);
     begin(plan);
+    // The start of a node is code of the store, just as its restart is.
+    const bool have_nodes_exited = ready.has_error() && offer_.network && reporter_ != nullptr &&
+                                   reporter_->adapter_has_exited();
+    if (have_nodes_exited && record_store_failure(plan)) return std::nullopt;
     if (ready.has_error() && !died_at_start()) {
       const char* const what =
           api_ == nullptr ? "the backend could not be reset: " : "the store could not be made: ";

@@ -400,7 +400,7 @@ Result<void> ExecApi::run_network(const std::vector<NetworkStep>& steps, Network
     channel_.end_if_silent();
     return answer.error();
   }
-  report = read_network_report(answer->api);
+  report = read_network_report(answer->api, steps);
   return {};
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <stdexcept>
+#include <string>
 #include <string_view>
 
 #include "adapters/hosts/exec/call_frames.h"
@@ -28,9 +29,10 @@ Word step_word(const Datum& given, const std::array<std::string_view, kCount>& n
 template <class Number = std::uint32_t>
 Number whole_at(const Datum& list, std::size_t place) {
   constexpr double kLargest = 4e9;
+  constexpr double kLargestTime = 1e12;  // waits are large multiples of a timer
   return static_cast<Number>(std::clamp(list.at(place).number(),
                                         std::is_signed_v<Number> ? -kLargest : 0,
-                                        sizeof(Number) > 4 ? 1e15 : kLargest));
+                                        sizeof(Number) > 4 ? kLargestTime : kLargest));
 }
 
 NetworkMoment moment_at(const Datum& list, std::size_t place) {
@@ -84,6 +86,39 @@ NetworkStep read_network_step(const Datum& frame, std::deque<Invocation>& calls)
   }
   step.keeps_messages = frame.at(2).is_true();
   return step;
+}
+
+void require_of_report(bool holds, const char* what) {
+  if (holds) return;
+  throw AdapterMisuse(std::string("the adapter's response to network needs ") + what +
+                      "; see docs/spec/network-protocol.md");
+}
+
+/// Ticks out of order would accuse a correct store, and a run would wait for ever for a clock that
+/// stands still.
+void check_moments(const NetworkReport& report, const std::vector<NetworkStep>& steps) {
+  Position last_tick = 0;
+  const auto check_next = [&](const NetworkMoment& moment) {
+    require_of_report(last_tick < moment.tick && moment.tick <= report.now.tick,
+                      R"(ticks that grow up to "now")");
+    last_tick = moment.tick;
+  };
+  for (const NetworkMoment& moment : report.at) check_next(moment);
+  last_tick = 0;
+  for (const NetworkReport::Ended& call : report.ended) check_next(call.at);
+  if (report.failure || report.storm) return;  // the other steps were not performed
+
+  std::size_t ticks = 0;
+  std::int64_t waited_ms = 0;
+  for (const NetworkStep& step : steps) {
+    if (step.kind != NetworkStep::Kind::kRun) {
+      ++ticks;
+    } else if (step.until == NetworkStep::Until::kTime) {
+      waited_ms += step.ms;
+    }
+  }
+  require_of_report(report.at.size() == ticks, R"("at" for each step other than run)");
+  require_of_report(report.now.ms >= waited_ms, "a clock that its steps have moved");
 }
 
 }  // namespace
@@ -150,11 +185,8 @@ Datum network_report_json(const NetworkReport& report) {
   });
 }
 
-NetworkReport read_network_report(const Datum& frame) {
-  if (frame["now"].items().size() != 2) {
-    throw AdapterMisuse(
-        R"(the adapter's response to network needs "now"; see docs/spec/network-protocol.md)");
-  }
+NetworkReport read_network_report(const Datum& frame, const std::vector<NetworkStep>& steps) {
+  require_of_report(frame["now"].items().size() == 2, R"("now")");
   NetworkReport report{.now = moment_at(frame["now"], 0),
                        .shortest_timer = whole_at<std::int64_t>(frame["timers"], 0),
                        .longest_timer = whole_at<std::int64_t>(frame["timers"], 1),
@@ -179,6 +211,7 @@ NetworkReport read_network_report(const Datum& frame) {
   if (const Datum& failure = frame["failure"]; failure.is_list())
     report.failure = {whole_at(failure, 0), reply_of_problem(failure, 1)};
   if (frame["storm"].is_number()) report.storm = whole_at(Datum::of_list({frame["storm"]}), 0);
+  check_moments(report, steps);
   return report;
 }
 

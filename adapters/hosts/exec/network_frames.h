@@ -16,7 +16,8 @@ void write_network_steps(JsonWriter& out, const std::vector<NetworkStep>& steps,
                                                           std::deque<Invocation>& calls);
 
 [[nodiscard]] Datum network_report_json(const NetworkReport& report);
-/// Throws AdapterMisuse.
-[[nodiscard]] NetworkReport read_network_report(const Datum& frame);
+/// Throws AdapterMisuse unless `frame` can be the response to `steps`.
+[[nodiscard]] NetworkReport read_network_report(const Datum& frame,
+                                                const std::vector<NetworkStep>& steps);
 
 }  // namespace causalcheck
