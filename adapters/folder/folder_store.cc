@@ -146,9 +146,6 @@ void serve_streams(int answers, const ServeStreams& serve) {
       ::dup2(STDERR_FILENO, STDOUT_FILENO) < 0) {
     end_child(EXIT_FAILURE, "the standard streams of the store's process cannot be set up");
   }
-  // What the store prints has to be out before its call returns, or its process is killed.
-  static std::array<char, BUFSIZ> line;
-  std::setvbuf(stdout, line.data(), _IOLBF, line.size());
   if (is_child) {
     ::close(kChildAnswers);
     ::close(kChildRequests);

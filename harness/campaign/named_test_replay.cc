@@ -255,6 +255,9 @@ TestOutcome replay_for_test(const NamedTest& test, const CampaignOptions& campai
   }
   const bool is_debugged = !test.variables.debug.empty() || has_tracer();
   if (is_debugged && !test.variables.replay.empty()) adapter_is_debugged = true;
+  // A failure has the output of one run, so a store in this process must not print it as well.
+  std::optional<OutputCapture> held;
+  if (!is_debugged && !test.variables.replay.empty() && campaign.language == "cpp") held.emplace();
   Result<std::unique_ptr<Backend>> backend = backend_for_plan(campaign, recorded->plan);
   if (!backend) {
     return {.message = no_verdict + backend.error().text + '\n',
@@ -270,10 +273,7 @@ TestOutcome replay_for_test(const NamedTest& test, const CampaignOptions& campai
     options.run_limit = kTimeAtBreakpoint;
   }
   Backend& store = **backend;
-  // A failure has the output of one run, so a store in this process must not print it as well.
-  std::optional<OutputCapture> held;
-  if (!is_debugged && !test.variables.replay.empty() && prints_in_this_process(store))
-    held.emplace();
+  if (!prints_in_this_process(store)) held.reset();
   auto runner = std::make_unique<WatchedRunner>(*std::move(backend), options, "replay");
   const std::optional<Replays> then = read_replays(path);
   // Without a debugger, the signal that stops a store in C++ would end it.

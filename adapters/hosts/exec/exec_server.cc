@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <condition_variable>
 #include <csignal>
 #include <cstdint>
+#include <cstdio>
 #include <deque>
 #include <exception>
 #include <functional>
@@ -200,6 +202,12 @@ class Server {
     run.network_seed = request.network_seed;
     run.traces_messages = request.traces_messages;
     output_is_marked = request.marks_output;
+    if (request.marks_output) {
+      // Only now: the fingerprint of an abort has the last lines that reached the file.
+      static std::array<char, BUFSIZ> buffer;
+      std::fflush(stdout);
+      std::setvbuf(stdout, buffer.data(), _IOLBF, buffer.size());
+    }
     give(id, backend_.reset(run), [&] {
       return run.api_options ? api_answer(id, api_->api_offer_of_run()) : plain_answer(id);
     });

@@ -134,8 +134,14 @@ bool prints_in_this_process(Backend& backend) {
 void add_store_output(Backend& backend, const Report& report,
                       const std::function<RunResult()>& run_again, History& history) {
   const bool is_here = prints_in_this_process(backend);
-  if (history.api_calls.empty() || adapter_is_debugged ||
-      (!is_here && adapter_outputs(backend).empty()))
+  if (history.api_calls.empty() || adapter_is_debugged) return;
+  // A store in C++ may have printed into a buffer. Any other has printed by now, or never does.
+  const FaultPowers powers = powers_of(backend);
+  const bool may_buffer =
+      powers.folder != nullptr ||
+      (powers.api != nullptr && TableOffer(powers.api->api_offer()).is_in_memory);
+  const auto network = offer_in(history).network;
+  if ((network && network->is_real_time) || (!may_buffer && adapter_outputs(backend).empty()))
     return;
   output_is_marked = true;
   const AtScopeEnd unmark([] { output_is_marked = false; });

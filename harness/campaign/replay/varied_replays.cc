@@ -27,6 +27,15 @@ TableOffer offer_among(const FaultPowers& powers) {
   return TableOffer(powers.api == nullptr ? Datum() : powers.api->api_offer());
 }
 
+/// The wait before `settle` then follows the faults. The final reads end once the nodes agree,
+/// which may be before a message that is now sent later has done its harm.
+void heal_before_settling(CallScript& script) {
+  const auto settle = script.begin() + static_cast<std::ptrdiff_t>(settle_in(script));
+  if (settle == script.end()) return;
+  script.insert(settle, ScriptEntry{.kind = ScriptEntry::Kind::kNetwork,
+                                    .timing = {.after_ms = settle->timing.after_ms}});
+}
+
 }  // namespace
 
 VariedReplays replay_variations(const Plan& plan, Backend& backend,
@@ -47,6 +56,7 @@ VariedReplays replay_variations(const Plan& plan, Backend& backend,
   for (std::uint32_t round = 0; round < rounds; ++round) {
     if (tried.size() > least && std::chrono::steady_clock::now() > until) break;
     Plan varied = network ? varied_on_network(plan, network->nodes, round) : plan;
+    if (network && round % 4 == 3) heal_before_settling(varied.script);
     if (powers.folder != nullptr) varied.script = varied_in_folder(plan.script, round);
     if (has_schedule) {
       varied.choices.reset();
