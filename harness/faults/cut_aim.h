@@ -19,5 +19,7 @@ enum Aim : std::uint8_t {
 };
 inline constexpr std::uint32_t kAimExactly = 16 * kAims;
 inline constexpr std::uint32_t kAimAtFirstOpen = kAimExactly + 1;
+/// One recovery in so many is killed again.
+inline constexpr std::uint32_t kOneRecoveryIn = 4;
 
 }  // namespace causalcheck::cut_aim

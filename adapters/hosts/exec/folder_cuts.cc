@@ -27,6 +27,7 @@ namespace {
 using enum cut_aim::Aim;
 using cut_aim::kAimAtFirstOpen;
 using cut_aim::kAimExactly;
+using cut_aim::kOneRecoveryIn;
 
 constexpr std::chrono::seconds kRecoveryWait{40};
 constexpr std::chrono::seconds kCleanCloseWait{10};
@@ -249,7 +250,6 @@ std::vector<std::vector<std::uint32_t>> FolderCuts::interrupting_cuts() const {
 }
 
 Result<void> FolderCuts::cut_and_recover(FaultKind kind, Runtime& runtime) {
-  constexpr std::uint32_t kOneRecoveryIn = 4;
   constexpr std::uint32_t kRecoveryCalls = 12;
   const std::lock_guard one(restarting_);
   awaits_rename_ = false;

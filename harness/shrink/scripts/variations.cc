@@ -19,7 +19,8 @@ constexpr std::array kSlacks{1U, 3U, 10U, 30U, 100U, 300U};
 constexpr std::uint32_t kRoundsOnSameLinks = 16;
 constexpr std::uint32_t kAnyChoice = 1U << 20U;  // a run takes each choice modulo its range
 
-void move_cut(std::vector<std::uint32_t>& choices, std::uint32_t round, ShapeDraws& draws) {
+void move_cut(FaultKind kind, std::vector<std::uint32_t>& choices, std::uint32_t round,
+              ShapeDraws& draws) {
   constexpr std::size_t kChoicesOfALoss = 3;
   if (choices.empty()) choices.push_back(cut_aim::kAfterAnswer);
   const bool is_exact = choices[0] >= cut_aim::kAimExactly;
@@ -36,7 +37,15 @@ void move_cut(std::vector<std::uint32_t>& choices, std::uint32_t round, ShapeDra
     choices[0] = cut_aim::kAimExactly;
     choices[1] = is_sweep ? round : draws.below(kShifts.size() / 2);
   }
-  if (is_sweep) return;
+  if (is_sweep) {
+    // After each loss, one choice says whether the recovery is killed too, and the next one where.
+    const std::size_t loss = kind == FaultKind::kPowerLoss ? kChoicesOfALoss : 0;
+    for (std::size_t i = first_loss + loss;
+         i + 1 < choices.size() && choices[i] % cut_aim::kOneRecoveryIn == 1; i += 2 + loss) {
+      choices[i + 1] += static_cast<std::uint32_t>(kShifts.at(round));
+    }
+    return;
+  }
   for (std::size_t i = first_loss; i < choices.size(); ++i) {
     if (draws.one_in(2)) choices[i] = draws.below(kAnyChoice);
   }
@@ -82,7 +91,7 @@ CallScript varied_in_folder(CallScript script, std::uint32_t round) {
     if (entry.faults.size() != 1) continue;
     const FaultKind kind = entry.faults.front().kind;
     if (kind == FaultKind::kCrash || kind == FaultKind::kPowerLoss) {
-      variations::move_cut(entry.draws, round, draws);
+      variations::move_cut(kind, entry.draws, round, draws);
     } else if (kind == FaultKind::kIoError || kind == FaultKind::kCorruption) {
       variations::move_damage(entry.draws, round, draws);
     }
