@@ -70,6 +70,10 @@ causalcheck_add_library(
     judge/reader_table.cc judge/reader_table.h
     judge/register_witness.cc judge/register_witness.h
     judge/report.cc
+    judge/maelstrom/log_requests.cc
+    judge/maelstrom/requests.cc judge/maelstrom/requests.h
+    judge/maelstrom/txn_requests.cc
+    judge/maelstrom/workload.cc judge/maelstrom/workload.h
     judge/model_report.cc judge/model_report.h
     judge/table_transactions.cc judge/table_transactions.h
     judge/total_order.cc

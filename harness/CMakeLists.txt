@@ -55,6 +55,8 @@ causalcheck_add_library(
     campaign/campaign.cc campaign/campaign.h
     campaign/campaign_options.cc
     campaign/campaign_shrink.cc campaign/campaign_shrink.h
+    campaign/node_logs.cc campaign/node_logs.h
+    campaign/real_time_shrink.cc campaign/real_time_shrink.h
     campaign/campaign_summary.cc campaign/campaign_summary.h
     campaign/campaign_verdict.cc
     campaign/corpus.cc campaign/corpus.h
@@ -438,6 +440,7 @@ causalcheck_add_library(
     workload/table/gap_table.cc workload/table/gap_table.h
     workload/table/handle_draws.cc workload/table/handle_draws.h
     workload/table/leftovers.cc workload/table/leftovers.h
+    workload/table/maelstrom_draws.cc workload/table/maelstrom_draws.h
     workload/table/method_draws.cc workload/table/method_draws.h
     workload/table/network/network_draws.cc workload/table/network/network_draws.h
     workload/table/network/network_offer.cc workload/table/network/network_offer.h

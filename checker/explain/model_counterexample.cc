@@ -130,6 +130,10 @@ std::string advice_on_level(Guarantee broken) {
     case Guarantee::kConvergence:
     case Guarantee::kNoLostWrites:
       return "if replicas may take longer to converge, declare lag_ms";
+    case Guarantee::kIdentity:
+    case Guarantee::kIntegrity:
+    case Guarantee::kDelivery:
+      return "docs/reference/guarantees.md defines " + std::string(to_string(broken));
     case Guarantee::kNoLostUpdates:
       return "if replicas may lose each other's updates, declare atomic: false";
     default:

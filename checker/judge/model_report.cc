@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "checker/judge/availability.h"
+#include "checker/judge/maelstrom/requests.h"
 #include "checker/judge/table_transactions.h"
 #include "checker/model/model.h"
 #include "checker/model/open_transactions.h"
@@ -127,6 +128,23 @@ void credit_own_operations(const History& history, Report& report) {
   }
 }
 
+void judge_requests(const History& history, Report& report) {
+  model::Result all;
+  for (const auto& [id, found] : check_requests(history)) {
+    if (found.is_undecided && !found.failure) {
+      report.why = "undecided: the calls have too many possible outcomes";
+      report[id] = {.why = report.why, .claimed = true, .undecided = true};
+      continue;
+    }
+    report[id] = {.answer = Answer::kHolds, .judged = found.checked, .claimed = true};
+    if (found.failure) record_failure(id, *found.failure, history, report);
+    all.add(found);
+  }
+  report.decided_calls = all.decided;
+  report.decided_calls.resize(history.api_calls.size());
+  report.vacuous = all.checked == 0;
+}
+
 }  // namespace
 
 Report judge_against_model(const History& history) {
@@ -144,6 +162,8 @@ Report judge_against_model(const History& history) {
   if (history.declared.waived.contains(Guarantee::kModel)) {
     judgement.why = "not offered by these settings";
     report.vacuous = true;
+  } else if (has_maelstrom_requests(history)) {
+    judge_requests(history, report);
   } else {
     const model::Result found = model::check_calls(history);
     const auto decided = std::count(found.decided.begin(), found.decided.end(), true);

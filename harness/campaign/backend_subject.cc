@@ -12,6 +12,7 @@
 #include "harness/campaign/campaign_shrink.h"
 #include "harness/campaign/levels/completed_chains.h"
 #include "harness/campaign/levels/level_ladder.h"
+#include "harness/campaign/node_logs.h"
 #include "harness/campaign/offered.h"
 #include "harness/campaign/replay/from_files.h"
 #include "harness/campaign/replay/look_again.h"
@@ -636,6 +637,7 @@ void BackendSubject::shrink(const CampaignOptions& options, Workers& workers,
   }
   if (options.tries_again && shrinks_first) look_again(options, result);
   for (FoundViolation& found : result.found) {
+    add_node_log_notes(found);
     // A run that never reproduced is of no use to the corpus.
     if (!found.shrunk_comes_first() && found.folder_replays.fails == 0) found.plan_run.reset();
   }

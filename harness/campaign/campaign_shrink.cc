@@ -17,8 +17,10 @@
 #include "checker/explain.h"
 #include "checker/explain/counterexample.h"
 #include "checker/explain/explain_calls.h"
+#include "checker/model/table_offer.h"
 #include "checker/visible.h"
 #include "harness/campaign/artifacts.h"
+#include "harness/campaign/real_time_shrink.h"
 #include "harness/campaign/replay/from_files.h"
 #include "harness/campaign/replay/store_output.h"
 #include "harness/campaign/replay/watched_runner.h"
@@ -148,7 +150,10 @@ class ShrinkSearch {
     if (failed_) calls_before_ = std::max(found_.calls, size_of(failed_->plan.script).calls);
     const bool lacks_cause = found_.guarantee == Guarantee::kModel && found_.cause.empty();
     std::optional<ShrinkResult> shrunk;
-    if (failed_) {
+    if (failed_ && offer_in(failed_->history).network.value_or(NetworkOffer{}).is_real_time) {
+      shrunk = shrink_in_real_time(
+          options_, [this] { return usable_runner(); }, *failed_, symptom(), how_);
+    } else if (failed_) {
       shrunk = shrink_script([this] { return usable_runner(); }, *failed_, symptom(), how_,
                              lacks_cause ? &new_cause_ : nullptr);
     }

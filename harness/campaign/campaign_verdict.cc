@@ -149,7 +149,8 @@ std::optional<UnknownReason> first_unknown_reason(const CampaignSummary& summary
   std::vector<std::string> idle;
   std::vector<std::string> unarmed;
   for (const auto& [name, tally] : summary.asked_faults()) {
-    if (tally.hit == 0) (tally.runs_armed > 0 ? idle : unarmed).push_back(name);
+    if (tally.hit == 0 && !has_nothing_to_hit(name, summary))
+      (tally.runs_armed > 0 ? idle : unarmed).push_back(name);
   }
   if (!idle.empty()) {
     const char* const advice =

@@ -44,7 +44,7 @@ void add_missing_results(const CampaignSummary& summary, std::vector<MissingEvid
 
 void add_missing_faults(const CampaignSummary& summary, std::vector<MissingEvidence>& all) {
   for (const auto& [name, tally] : summary.asked_faults()) {
-    if (tally.hit > 0) continue;
+    if (tally.hit > 0 || has_nothing_to_hit(name, summary)) continue;
     all.push_back({"the fault " + name});
     if (const auto kind = parse_fault_kind(name)) all.back().aims = {{Aim::Goal::kOneFault, *kind}};
   }
@@ -82,6 +82,12 @@ std::vector<MissingEvidence> missing_evidence(const CampaignSummary& summary) {
   add_missing_faults(summary, all);
   add_missing_checks(summary, all);
   return all;
+}
+
+bool has_nothing_to_hit(const std::string& fault, const CampaignSummary& summary) {
+  const std::optional<FaultKind> kind = parse_fault_kind(fault);
+  return summary.coverage.node_calls > 0 && summary.coverage.node_messages == 0 &&
+         kind != FaultKind::kPause && kind != FaultKind::kCrash;
 }
 
 std::uint64_t attempts_at(const Aim& aim, const CampaignSummary& summary) {

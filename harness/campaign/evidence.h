@@ -32,6 +32,9 @@ struct MissingEvidence {
 
 [[nodiscard]] std::vector<MissingEvidence> missing_evidence(const CampaignSummary& summary);
 
+/// Whether `fault` acts on messages, and the nodes are programs that have sent each other none.
+[[nodiscard]] bool has_nothing_to_hit(const std::string& fault, const CampaignSummary& summary);
+
 [[nodiscard]] std::uint64_t attempts_at(const Aim& aim, const CampaignSummary& summary);
 
 /// Whether a table has had fewer than kRunsOfATableMin runs. A cluster's long faults have their own

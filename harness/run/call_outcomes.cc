@@ -42,6 +42,8 @@ void Coverage::merge(const Coverage& other) {
   offered_faults |= other.offered_faults;
   offers_expiry = offers_expiry || other.offers_expiry;
   expiring_writes += other.expiring_writes;
+  node_messages += other.node_messages;
+  node_calls += other.node_calls;
   lacks_delete = lacks_delete || other.lacks_delete;
   lacks_read_then_write = lacks_read_then_write || other.lacks_read_then_write;
   topics = std::max(topics, other.topics);

@@ -95,6 +95,9 @@ struct Coverage {
   std::map<std::string, std::map<std::string, std::uint64_t>> decided_after_fault{};
   /// The campaign repeats one seed of a table, which need not reach every verb, fault and claim.
   bool is_one_seed = false;
+  /// Of nodes in real time: the messages between them, and the calls that were made meanwhile.
+  std::uint64_t node_messages = 0;
+  std::uint64_t node_calls = 0;
 
   void offer(CallType type) { offered_calls |= 1U << static_cast<unsigned>(type); }
   [[nodiscard]] bool offers(CallType type) const {

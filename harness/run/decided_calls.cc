@@ -113,6 +113,17 @@ void count_plain_calls(const History& history, const TableOffer& offer, Coverage
   }
 }
 
+/// What follows the last call is left out, since the history lacks the calls that caused it.
+void count_node_messages(const History& history, RunResult& result) {
+  result.coverage.node_calls = static_cast<std::uint64_t>(std::ranges::count_if(
+      history.api_calls, [](const ApiCall& call) { return call.node.has_value(); }));
+  for (const NetworkEvent& event : history.network_events) {
+    if (event.kind == NetworkEvent::Kind::kSend && event.from != event.to &&
+        event.at < history.api_calls.back().end)
+      ++result.coverage.node_messages;
+  }
+}
+
 bool offers_method(const TableOffer& offer, const Invocation& call) {
   return std::ranges::any_of(methods_in(offer), [&call](const Invocation& method) {
     return method.verb == call.verb && (call.way.empty() || method.way == call.way);
@@ -134,6 +145,7 @@ void count_decided(const History& history, const TableOffer& offer, RunResult& r
   } else {
     count_by_method(history, result.report, result.coverage);
     note_run_gaps(history, offer, result.coverage);
+    if (offer.network && offer.network->is_real_time) count_node_messages(history, result);
     chosen = history.api_calls.front().invocation.arguments.at(0);
   }
   std::map<std::string, Datum> options;

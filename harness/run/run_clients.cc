@@ -8,6 +8,7 @@
 #include "checker/explain/call_text.h"
 #include "checker/judge/failure_cause.h"
 #include "checker/judge/fault_overlap.h"
+#include "checker/judge/maelstrom/workload.h"
 #include "checker/model/call_errors.h"
 #include "checker/model/model.h"
 #include "harness/run/api_run.h"
@@ -128,7 +129,7 @@ std::optional<std::string> Runner::Parts::drive_api(const Plan& plan) {
     return failed;
   }
   if (reporter_ != nullptr && reporter_->went_down()) return std::nullopt;
-  if (model::has_own_model(bare_history())) {
+  if (model::has_own_model(bare_history()) && !has_maelstrom_requests(bare_history())) {
     Result<ApiCall> steps = model_steps(*api_, bare_history());
     if (steps.has_error()) throw AdapterMisuse("the model failed: " + steps.error().text);
     recorder_.add_api_calls({&*steps, 1});

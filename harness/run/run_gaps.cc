@@ -6,6 +6,7 @@
 #include <span>
 #include <utility>
 
+#include "checker/judge/maelstrom/workload.h"
 #include "checker/model/call_errors.h"
 #include "checker/model/replicas.h"
 #include "checker/visible.h"
@@ -107,7 +108,9 @@ void note_gaps_of_nodes(const History& history, Coverage& coverage) {
   std::set<std::uint32_t> rejecting;
   std::set<std::uint32_t> serving;
   for (const ApiCall& call : std::span(history.api_calls).subspan(model::settle_in(history))) {
-    if (!call.node || !row_of(call.invocation.verb).only_reads_map()) continue;
+    if (!call.node ||
+        (!row_of(call.invocation.verb).only_reads_map() && !has_maelstrom_requests(history)))
+      continue;
     (call.reply.status == ApiReply::Status::kRejected ? rejecting : serving).insert(*call.node);
   }
   for (const std::uint32_t node : rejecting) {

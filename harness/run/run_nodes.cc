@@ -24,9 +24,11 @@ bool needs_messages(const RunResult& result) {
 }  // namespace
 
 void Runner::Parts::drive_network(const Plan& plan) {
-  NetworkRun run = run_on_network(
-      plan.script, *api_, recorder_.history(),
-      {declared_.lag_max, has_lost_stretch_ || call_breakpoint.is_set(), [this] { ++resets_; }});
+  // A script in real time may outlast the watchdog, which sees progress only between requests.
+  const bool is_stepwise =
+      has_lost_stretch_ || call_breakpoint.is_set() || offer_.network->is_real_time;
+  NetworkRun run = run_on_network(plan.script, *api_, recorder_.history(),
+                                  {declared_.lag_max, is_stepwise, [this] { ++resets_; }});
   recorder_.adopt(std::move(run.history));
   judged_ = std::move(run.report);
   has_lost_stretch_ = has_lost_stretch_ || run.has_lost_request;

@@ -46,6 +46,8 @@ struct NodeSet {
   std::function<void(int node, bool is_paused)> pause{};
   /// They keep a set of numbers: each is put once, as its own key, and `keys` lists them.
   bool is_grow_only = false;
+  /// The workload of Maelstrom that they serve, with its settings. Otherwise null.
+  Datum workload{};
 };
 
 /// Makes the current call of a node stay open when its function returns. The result ends it; all

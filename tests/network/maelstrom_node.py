@@ -1,4 +1,4 @@
-"""A node for Maelstrom's three workloads. Node n0 serves lin-kv, and sets spread by gossip. The argument plants a bug."""
+"""A node for Maelstrom's registers and sets. Node n0 serves lin-kv, and sets spread by gossip. The argument plants a bug."""
 
 import json
 import os
@@ -10,7 +10,7 @@ import time
 BUG = sys.argv[1] if len(sys.argv) > 1 else ""
 DISK = pathlib.Path(os.environ["CAUSALCHECK_FOLDER"]) / "elements"
 elements = set() if BUG == "forgets" or not DISK.exists() else {int(word) for word in DISK.read_text().split()}
-me, peers, registers, proxied = "", [], {}, []
+me, peers, registers, proxied, written = "", [], {}, [], set()
 
 
 def send(dest, body, src=None):
@@ -50,6 +50,8 @@ def serve_register(request):
         registers[key] = body["value" if kind == "write" else "to"]
         # A write that reports an error and takes effect is legal only with an indefinite code.
         code = {"definite-error": 11, "indefinite-error": 1000}.get(BUG) if kind == "write" and body["value"] % 3 == 0 else None
+        code = None if registers[key] in written else code  # a write that never succeeds would break availability
+        written.add(registers[key])
         reply(request, **({"type": "error", "code": code} if code else {}))
 
 
@@ -62,18 +64,19 @@ def handle(request):
         me, peers = body["node_id"], [node for node in body["node_ids"] if node != body["node_id"]]
         reply(request)
     elif me == "n1" and BUG.startswith("prints:"):
-        print(BUG.removeprefix("prints:").replace("ID", str(body.get("msg_id"))), flush=True)
+        print(BUG.removeprefix("prints:").replace("ID", str(body.get("msg_id"))).replace("CLIENT", request["src"]), flush=True)
     elif me == "n1" and BUG == "exits":
         sys.exit("out of luck")
     elif body["type"] == "topology":
         peers = body["topology"][me]
+        assert not BUG.startswith("n1:") or body["topology"]["n1"] == BUG[3:].split(",")
         reply(request)
     elif body["type"] == "gossip":
         add(body["elements"])
     elif "key" in body:
         serve_register(request)
     elif body["type"] == "read":
-        reply(request, value=sorted(elements), messages=sorted(elements))
+        reply(request, value=sorted(elements) * 2, messages=sorted(elements) or None)  # Maelstrom accepts both
     else:
         add([body["element" if body["type"] == "add" else "message"]])
         gossip()
@@ -82,13 +85,13 @@ def handle(request):
 
 pending, gossiped = b"", 0.0
 while True:
-    if select.select([0], [], [], 0.02)[0]:
+    if select.select([0], [], [], 0.1)[0]:
         chunk = os.read(0, 1 << 16)
         if not chunk:
             break
         *lines, pending = (pending + chunk).split(b"\n")
         for line in lines:
             handle(json.loads(line))
-    if elements and BUG != "sends-once" and time.monotonic() > gossiped + 0.02:
+    if elements and BUG != "sends-once" and time.monotonic() > gossiped + 0.1:
         gossiped = time.monotonic()
         gossip()

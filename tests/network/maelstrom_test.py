@@ -2,19 +2,19 @@
 
 import shlex
 
-from tests.program import FIND_ONLY, SOURCE, ProgramTest
+from tests.program import FIND_ONLY, SOURCE, UNTIMED, ProgramTest
 
 
 class Maelstrom(ProgramTest):
     def fuzz(self, bug, settings, code, flags=FIND_ONLY):
         """A campaign that is to break ends at its failure."""
         store = f"maelstrom:python3 -S {SOURCE}/tests/network/maelstrom_node.py {shlex.quote(bug)}?failover_ms=20&workload={settings}"
-        return self.sh(f"causalcheck fuzz {shlex.quote(store)} --jobs 1 --seed 1 --events 24 --runs {400 if code == 1 else 8} {flags}", code)
+        return self.sh(f"causalcheck fuzz {shlex.quote(store)} --jobs 4 --seed 1 --events 24 --runs {400 if code == 1 else 8} {flags}", code)
 
     def test_correct_nodes_hold(self):
         for workload in "lin-kv", "g-set", "broadcast&nodes=4":
             with self.subTest(workload):
-                self.assertRegex(self.fuzz("none", workload, 0), r"faults +delay, duplicate, partition, pause, loss, reorder\n")
+                self.assertRegex(self.fuzz("none", workload, 0), r"faults +delay, partition, pause, loss, reorder\n +messages +[0-9.]+ between")
 
     def test_doctor_tries_each_verb(self):
         said = self.sh(f"causalcheck doctor 'maelstrom:python3 -S {SOURCE}/tests/network/maelstrom_node.py?workload=lin-kv&failover_ms=20'")
@@ -43,12 +43,12 @@ class Maelstrom(ProgramTest):
         self.assertNotIn("was not shrunk", said)
 
     def test_a_malformed_line_names_its_node(self):
-        response = '{{"src":"n1","dest":"c1","body":{}}}'.format
+        response = '{{"src":"n1","dest":"CLIENT","body":{}}}'.format
         for line, why in {
             "hello": "it is not a JSON object", "[" * 5000: "it is not a JSON object", '{"dest":"n0"}': "it needs the strings src and dest",
             '{"src":"n1","dest":"n9","body":{}}': "its dest is no node, client or service",
-            response('{"type":"topology_ok"}'): "a response needs the integer in_reply_to",
-            response('{"type":"error","in_reply_to":ID}'): "its type has to be topology_ok, or error with an integer code",
+            response('{"type":"read_ok","in_reply_to":ID}'): "its type has to be topology_ok or error",
+            response('{"type":"error","in_reply_to":ID}'): "topology has to succeed",
         }.items():
             with self.subTest(why):
                 self.assertIn(f"n1 printed a malformed message: {why}", self.fuzz(f"prints:{line}", "broadcast", 4))
@@ -56,3 +56,47 @@ class Maelstrom(ProgramTest):
     def test_a_wrong_command_line_says_what_to_do(self):
         self.assertIn("it needs a command and a workload", self.sh("causalcheck fuzz maelstrom:./node", 3))
         self.assertRegex(self.sh("causalcheck fuzz 'maelstrom:./missing?workload=g-set'", 4), "n0 has not answered init: .*not found")
+
+    def test_topologies(self):
+        for topology, neighbours in {"grid": "n0,n2,n4", "line": "n0,n2", "tree": "n0,n3,n4", "tree3": "n0,n4"}.items():
+            self.sh(f"causalcheck fuzz 'maelstrom:python3 -S {SOURCE}/tests/network/maelstrom_node.py n1:{neighbours}"
+                    f"?workload=broadcast&nodes=5&failover_ms=20&topology={topology}' --seed 1 --runs 2 --events 8 --faults none")
+
+
+class Workloads(ProgramTest):
+    def fuzz(self, bug, settings, code, flags=f"--faults none {FIND_ONLY}"):
+        """Only a campaign that is to break has a short lag."""
+        store = f"maelstrom:python3 -S {SOURCE}/tests/network/maelstrom_requests_node.py {bug}?failover_ms=20&workload={settings}"
+        store += ("" if "nodes=" in settings else "&nodes=2") + ("&lag_ms=500" if code == 1 else "")
+        return self.sh(f"causalcheck fuzz {shlex.quote(store)} --seed 1 --events 40 --runs {400 if code == 1 else 2} --out out {flags}", code)
+
+    def test_correct_nodes_hold(self):
+        for bug, settings in (("none", "echo&nodes=1&rate=500"), ("none", "unique-ids&availability=total"), ("seq-kv", "g-counter"),
+                              ("none", "pn-counter&latency_ms=2"), ("none", "txn-rw-register"), ("none", "txn-list-append"), ("none", "kafka"),
+                              ("seq-kv", "txn-list-append&consistency=serializable"), ("local", "txn-rw-register&consistency=read-committed"),
+                              ("dirty", "txn-rw-register&consistency=read-uncommitted"), ("times-out", "unique-ids")):
+            with self.subTest(f"{bug} {settings}"):
+                self.fuzz(bug, settings, 0)
+
+    def test_planted_bugs_break(self):
+        for bug, settings, text in (
+            ("shouts", "echo", "model breaks"), ("local", "unique-ids", "another call got the same id"),
+            ("local", "g-counter", "deltas add up to"), ("unsigned", "pn-counter", "deltas add up to"),
+            ("seq-kv", "txn-rw-register", "strict-serializable breaks"), ("lww-kv", "txn-list-append&consistency=serializable", "serializable breaks"),
+            ("dirty", "txn-rw-register&consistency=read-committed", "read-committed breaks"),
+            ("local", "kafka", "same offset|was acknowledged"), ("skips", "kafka", "was acknowledged"), ("hides", "kafka", "no-lost-writes breaks"),
+            ("reverses", "kafka", "monotonic-reads|delivery"), ("wrong-client", "echo&nodes=1", "availability breaks|got no response"),
+            ("times-out", "unique-ids&availability=total", "has to succeed, but generate got error 0"),
+        ):
+            with self.subTest(f"{bug} {settings}"):
+                self.assertRegex(self.fuzz(bug, settings, 1), text)
+
+    def test_many_silent_nodes_need_no_fault_of_links(self):
+        self.assertIn("none between nodes", self.fuzz("none", "unique-ids&nodes=25", 0, "--faults partition"))
+
+    def test_a_failure_is_shrunk_and_has_the_logs(self):
+        said = self.fuzz("shouts", "echo&nodes=1", 1, f"--faults none --jobs 2 --confirm-time 0 {UNTIMED}")
+        self.assertRegex(said, r"shrunk from \d+ calls to 1\b")
+        self.assertIn("n0 logged: serving echo", said)
+        self.assertIn("serving init", self.sh("cat out/*/servers/n0.log"))
+        self.assertIn("model breaks", self.sh("causalcheck replay $(ls -d out/*/shrunk)", 1))

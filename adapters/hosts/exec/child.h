@@ -75,11 +75,11 @@ class Child {
   [[nodiscard]] std::string log() const;
   /// The file that has its standard error, with secrets. This object owns it.
   [[nodiscard]] int errors_file() const { return words_; }
+  [[nodiscard]] pid_t id() const;
 
  private:
   class Process;
   Child();
-  [[nodiscard]] pid_t id() const;
   /// The last `bytes` at most of its standard error from offset `from` on, without secrets.
   [[nodiscard]] std::string words_from(std::int64_t from, std::int64_t bytes) const;
 

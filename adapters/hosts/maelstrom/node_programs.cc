@@ -2,14 +2,17 @@
 
 #include <fmt/format.h>
 #include <poll.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
+#include <climits>
 #include <filesystem>
 #include <nlohmann/json.hpp>
-#include <stdexcept>
 #include <utility>
 
+#include "adapters/hosts/maelstrom/maelstrom_errors.h"
+#include "checker/judge/maelstrom/workload.h"
 #include "checker/visible.h"
 #include "harness/store/network_steps.h"
 #include "harness/support/secrets.h"
@@ -21,13 +24,19 @@ using nlohmann::json;
 using Clock = Child::Clock;
 using std::chrono::milliseconds;
 
-constexpr std::chrono::seconds kResponseTimeout{20};
+constexpr std::chrono::seconds kStartTimeout{20};
+// Messages between starting nodes are held for so long, in case one needs them to get ready.
+constexpr std::chrono::seconds kQuietStart{2};
+constexpr milliseconds kInspectionInterval{250};
+constexpr double kSlowestClock = 0.2;
 constexpr std::size_t kQuotedBytesMax = 200;
+constexpr std::size_t kLogBytesMax = 1U << 20U;
 constexpr int kNestingMax = 200;
 constexpr int kLinesPerTurn = 64;
 
 struct NodeMessage {
   std::string line{};
+  std::string body{};
   /// A node passes a client's request on. Clients never repeat one, so it is not duplicated.
   bool is_of_client = false;
   mutable bool was_delivered = false;
@@ -44,9 +53,24 @@ json parse_line(const std::string& line) {
   return is_too_deep ? json(json::value_t::discarded) : parsed;
 }
 
-bool is_client(const json& name) {
-  return name.is_string() && name.get_ref<const std::string&>().starts_with('c');
+/// Turns the integers of valid JSON that the parser might round, such as ids of 128 bits, into
+/// strings.
+std::string quote_long_integers(std::string line) {
+  constexpr std::size_t kExactDigits = 19;
+  bool is_in_string = false;
+  for (std::size_t at = 0; at < line.size(); ++at) {
+    if (line[at] == '"') is_in_string = !is_in_string;
+    if (line[at] == '\\') ++at;
+    if (is_in_string) continue;
+    const std::size_t end = std::min(line.find_first_not_of("-+.eE0123456789", at), line.size());
+    if (end - at <= kExactDigits) continue;
+    line.insert(end, 1, '"').insert(at, 1, '"');
+    at = end + 1;
+  }
+  return line;
 }
+
+bool is_client(const json& name) { return name.get_ref<const std::string&>().starts_with('c'); }
 
 }  // namespace
 
@@ -54,44 +78,44 @@ NodeProgram::NodeProgram(NodePrograms& all, NodeContext& context, std::unique_pt
     : all_(all),
       context_(context),
       child_(std::move(child)),
-      name_(all.names_.at(static_cast<std::size_t>(context.id()))) {
-  all_.running_[static_cast<std::size_t>(context_.id())] = this;
+      id_(static_cast<std::size_t>(context.id())),
+      name_(all.names_.at(id_)) {
+  all_.running_[id_] = this;
 }
 
 NodeProgram::~NodeProgram() {
   std::ranges::replace(all_.running_, this, nullptr);
+  std::erase_if(all_.open_, [this](const auto& one) { return one.second.program == this; });
+  std::erase_if(all_.in_flight_, [this](const auto& one) { return one.sender == this; });
   child_->kill();
+  keep_log();
 }
 
+void NodeProgram::keep_log() {
+  std::string& log = all_.earlier_logs_[id_] += child_->log();
+  child_->begin_log();
+  if (log.size() > kLogBytesMax) log.erase(0, log.size() - kLogBytesMax);
+}
+
+// As in Maelstrom, requests to different nodes may have the same msg_id.
 void NodeProgram::request(json body, OnResponse on_response) {
-  const std::int64_t id = ++all_.requests_;
-  all_.open_[id] = {body.at("type").get<std::string>(), std::move(on_response)};
-  body["msg_id"] = id;
-  write(json{{"id", id}, {"src", fmt::format("c{}", id)}, {"dest", name_}, {"body", body}}.dump());
+  const std::string client = fmt::format("c{}", ++all_.clients_);
+  body["msg_id"] = ++all_.requests_[id_];
+  write(json{{"id", ++all_.messages_}, {"src", client}, {"dest", name_}, {"body", body}}.dump());
+  all_.open_[client] = {this, std::make_shared<const json>(std::move(body)), std::move(on_response),
+                        all_.clock_ms_};
 }
 
-void NodeProgram::prepare(const json& body) {
-  const auto response = std::make_shared<json>();
-  request(body, [response](const json& given) { *response = given; });
-  const std::string type = body.at("type");
-  for (const auto deadline = Clock::now() + kResponseTimeout; response->is_null();) {
-    if (Clock::now() > deadline || !read(deadline)) {
-      throw AdapterMisuse(fmt::format(
-          "{} has not answered {} in {} seconds. Does it flush its output after each line?", name_,
-          type, kResponseTimeout.count()));
-    }
-    if (has_ended_) {
-      throw AdapterMisuse(fmt::format("{} has not answered {}: {}", name_, type, how_it_ended()));
-    }
-  }
-  if (response->at("type") == "error") refuse(response->dump(), type + " has to succeed");
-}
-
-// If it fails, the end of the output follows, and is reported.
+// A pipe takes a piece of up to PIPE_BUF bytes whole or not at all.
 void NodeProgram::write(const std::string& line) {
-  if (!child_->write(line + '\n', Clock::now() + kResponseTimeout)) {
-    static_cast<void>(child_->end(Clock::now() + std::chrono::seconds(1)));
-  }
+  const std::string bytes = line + '\n';
+  for (std::size_t at = 0; at < bytes.size(); at += PIPE_BUF)
+    unwritten_.push_back(bytes.substr(at, PIPE_BUF));
+  flush();
+}
+
+void NodeProgram::flush() {
+  while (!unwritten_.empty() && child_->write(unwritten_.front(), {})) unwritten_.pop_front();
 }
 
 std::string NodeProgram::how_it_ended() {
@@ -100,14 +124,18 @@ std::string NodeProgram::how_it_ended() {
   return words.empty() ? how : how + ": " + words;
 }
 
-bool NodeProgram::read(Clock::time_point deadline) {
+void NodeProgram::fail(const std::string& why) {
+  context_.post([why] { throw std::runtime_error(why); });
+}
+
+bool NodeProgram::read() {
   if (has_ended_) return false;
   std::string line;
-  const Child::Got got = child_->read_line(line, deadline);
-  if (got == Child::Got::kLine) route(line);
+  const Child::Got got = child_->read_line(line, {});
+  if (got == Child::Got::kLine) all_.route(*this, std::move(line));
   if (got == Child::Got::kEnd) {
     has_ended_ = true;
-    context_.post([how = how_it_ended()] { throw std::runtime_error(how); });
+    fail(how_it_ended());
   }
   return got != Child::Got::kTooLate;
 }
@@ -119,34 +147,12 @@ void NodeProgram::refuse(const std::string& line, const std::string& why) const 
                                   text.size() > kQuotedBytesMax ? "..." : ""));
 }
 
-void NodeProgram::route(const std::string& line) {
-  const json message = parse_line(line);
-  if (!message.is_object()) refuse(line, "it is not a JSON object; logs belong on standard error");
-  const json destination = message.value("dest", json());
-  const json body = message.value("body", json());
-  if (!message.value("src", json()).is_string() || !destination.is_string() || !body.is_object()) {
-    refuse(line, "it needs the strings src and dest, and the object body");
-  }
-  const auto node = std::ranges::find(all_.names_, destination.get<std::string>());
-  if (node != all_.names_.end()) {
-    auto sent = std::make_shared<const NodeMessage>(NodeMessage{line, is_client(message["src"])});
-    context_.post([&context = context_, to = static_cast<int>(node - all_.names_.begin()),
-                   sent = std::move(sent)] { context.send(to, sent); });
-  } else if (MaelstromServices::has(destination)) {
-    json response = all_.services_.answer(destination, body);
-    response["in_reply_to"] = body.value("msg_id", json());
-    write(json{{"src", destination}, {"dest", name_}, {"body", response}}.dump());
-  } else if (is_client(destination)) {
-    all_.respond(*this, line, body);
-  } else {
-    refuse(line, "its dest is no node, client or service");
-  }
-}
-
-NodePrograms::NodePrograms(std::string command, int count, std::string folder)
-    : command_(std::move(command)),
+NodePrograms::NodePrograms(NodeProgramOptions options, std::string folder)
+    : options_(std::move(options)),
       folder_(std::move(folder)),
-      running_(static_cast<std::size_t>(count)) {
+      running_(static_cast<std::size_t>(options_.count)),
+      earlier_logs_(running_.size()),
+      requests_(running_.size()) {
   for (std::uint32_t node = 0; node < running_.size(); ++node) names_.push_back(node_name(node));
 }
 
@@ -154,7 +160,8 @@ std::shared_ptr<NodeProgram> NodePrograms::start(NodeContext& context) {
   const std::string& name = names_.at(static_cast<std::size_t>(context.id()));
   const std::string folder = folder_ + '/' + name;
   std::filesystem::create_directories(folder);
-  Result<std::unique_ptr<Child>> child = Child::start(command_, {{"CAUSALCHECK_FOLDER", folder}});
+  Result<std::unique_ptr<Child>> child =
+      Child::start(options_.command, {{"CAUSALCHECK_FOLDER", folder}});
   if (child.has_error()) throw AdapterMisuse(name + ": " + child.error().text);
   auto program = std::make_shared<NodeProgram>(*this, context, *std::move(child));
   context.on_message([program](int, const void* given) {
@@ -163,59 +170,208 @@ std::shared_ptr<NodeProgram> NodePrograms::start(NodeContext& context) {
       program->write(message.line);
     }
   });
-  program->prepare({{"type", "init"}, {"node_id", name}, {"node_ids", names_}});
+  if (!has_started_ && name != names_.back()) return program;
+  const std::vector<NodeProgram*> starting = has_started_ ? std::vector{program.get()} : running_;
+  prepare(starting, {{"type", "init"}, {"node_ids", names_}});
+  if (options_.setup) prepare(starting, *options_.setup);
+  has_started_ = true;
   return program;
 }
 
-void NodePrograms::respond(NodeProgram& from, const std::string& line, const json& body) {
-  const json id = body.value("in_reply_to", json());
-  if (!id.is_number_integer()) from.refuse(line, "a response needs the integer in_reply_to");
-  const auto open = open_.extract(id.get<std::int64_t>());
-  if (open.empty()) return;  // it has had its response
-  const json type = body.value("type", json());
-  const std::string success = open.mapped().type + "_ok";
-  if (type != success && (type != "error" || !body.value("code", json()).is_number_integer())) {
-    from.refuse(line, "its type has to be " + success + ", or error with an integer code");
+void NodePrograms::prepare(const std::vector<NodeProgram*>& programs, json body) {
+  const std::string type = body.at("type");
+  const auto waiting = std::make_shared<std::vector<NodeProgram*>>(programs);
+  is_preparing_ = true;
+  for (NodeProgram* const program : programs) {
+    if (type == "init") body["node_id"] = program->name_;
+    program->request(body, [waiting, program, type](const json& response) {
+      if (response.at("type") == "error") throw MalformedResponse(type + " has to succeed");
+      std::erase(*waiting, program);
+    });
   }
+  for (std::chrono::duration<double> spent{}; !waiting->empty();) {
+    NodeProgram& first = *waiting->front();
+    if (first.has_ended_) {
+      throw AdapterMisuse(
+          fmt::format("{} has not answered {}: {}", first.name_, type, first.how_it_ended()));
+    }
+    if (spent > kStartTimeout) {
+      throw AdapterMisuse(fmt::format(
+          "{} has not answered {} in {} seconds. Does it flush its output after each line, and "
+          "respond to the request's src with in_reply_to?",
+          first.name_, type, kStartTimeout.count()));
+    }
+    for (; spent > kQuietStart && !in_flight_.empty(); in_flight_.pop_front())
+      deliver(in_flight_.front(), !has_started_);
+    const Clock::time_point began = Clock::now();
+    exchange(began + kInspectionInterval);
+    spent += (Clock::now() - began) * (std::chrono::duration<double, std::milli>(1) / tick_);
+  }
+  is_preparing_ = false;
+}
+
+void NodePrograms::route(NodeProgram& from, std::string line) {
+  json message = parse_line(line);
+  if (!message.is_object())
+    from.refuse(line, "it is not a JSON object; logs belong on standard error");
+  if (message["body"].is_null()) message["body"] = json::object();
+  if (!message["src"].is_string() || !message["dest"].is_string() || !message["body"].is_object()) {
+    from.refuse(line, "it needs the strings src and dest, and the object body");
+  }
+  if (is_client(message["dest"])) return respond(from, line, parse_line(quote_long_integers(line)));
+  const std::string destination = message["dest"];
+  if (!MaelstromServices::has(destination) && std::ranges::count(names_, destination) == 0) {
+    from.refuse(line, "its dest is no node, client or service");
+  }
+  if (!message.contains("id"))
+    line.insert(line.find('{') + 1, fmt::format("\"id\":{},", ++messages_));
+  const bool is_of_service =
+      MaelstromServices::has(destination) || MaelstromServices::has(message["src"]);
+  InFlight sent{clock_ms_ + options_.latency_ms, &from, std::move(line),
+                std::make_shared<const json>(std::move(message))};
+  if (is_of_service && (is_preparing_ || options_.latency_ms == 0)) return deliver(sent, true);
+  in_flight_.push_back(std::move(sent));
+}
+
+void NodePrograms::deliver(const InFlight& sent, bool skips_network) {
+  const std::string source = sent.message->at("src");
+  const std::string destination = sent.message->at("dest");
+  const json& body = sent.message->at("body");
+  NodeContext& context = sent.sender->context_;
+  if (MaelstromServices::has(destination)) {
+    if (MaelstromServices::has(source)) sent.sender->refuse(sent.line, "its src is a service");
+    json response = services_.answer(destination, source, body, context.random());
+    response["in_reply_to"] = body.value("msg_id", json());
+    return route(*sent.sender,
+                 json{{"src", destination}, {"dest", source}, {"body", response}}.dump());
+  }
+  const auto to = static_cast<std::size_t>(std::ranges::find(names_, destination) - names_.begin());
+  if (skips_network || MaelstromServices::has(source)) {
+    if (running_[to] != nullptr) running_[to]->write(sent.line);
+    return;
+  }
+  auto message = std::make_shared<const NodeMessage>(
+      NodeMessage{sent.line, body.dump(), is_client(sent.message->at("src"))});
+  context.post([&context, to, message = std::move(message)] {
+    context.send(static_cast<int>(to), message);
+  });
+}
+
+// A client ignores all but the response that it waits for.
+void NodePrograms::respond(NodeProgram& from, const std::string& line, const json& message) {
+  const json body = message.value("body", json());
+  const auto found = open_.find(message.at("dest").get<std::string>());
+  if (found == open_.end() || !body.contains("in_reply_to") ||
+      body["in_reply_to"] != found->second.body->at("msg_id"))
+    return;
+  const OpenRequest open = std::move(open_.extract(found).mapped());
+  const std::string asked = open.body->at("type");
+  const json type = body.value("type", json());
+  if (type != asked + "_ok" && type != "error")
+    from.refuse(line, "its type has to be " + asked + "_ok or error");
   try {
-    open.mapped().on_response(body);
+    open.on_response(body);
   } catch (const json::exception& error) {
     const std::string why = error.what();
     from.refuse(line, why.substr(why.find("] ") + 2));
+  } catch (const MalformedResponse& error) {
+    from.refuse(line, error.what());
   }
   from.context_.post([] {});  // calls end after an event
+  if (options_.is_totally_available && maelstrom_error::is_failure(*open.body, body)) {
+    open.program->fail(fmt::format("every request has to succeed, but {} got {}", asked,
+                                   maelstrom_error::text_of(body)));
+  }
 }
 
 std::string NodePrograms::describe(const void* message) {
-  return parse_line(static_cast<const NodeMessage*>(message)->line).at("body").dump();
+  return static_cast<const NodeMessage*>(message)->body;
+}
+
+// The clock slows down by the share of time that a node spends waiting for a processor. So a busy
+// machine stretches every timeout, instead of making a node miss it.
+void NodePrograms::inspect() {
+  const Clock::time_point now = Clock::now();
+  const std::chrono::duration<double> interval = now - std::exchange(inspected_at_, now);
+  std::vector<pid_t> processes;
+  for (NodeProgram* const program : running_) {
+    if (program == nullptr || program->has_ended_) continue;
+    processes.push_back(program->child_->id());
+    if (std::cmp_greater(::lseek(program->child_->errors_file(), 0, SEEK_END), kLogBytesMax))
+      program->keep_log();
+  }
+  const double speed =
+      std::max(kSlowestClock, 1 - starvation_.longest_wait(std::move(processes)) / interval);
+  tick_ = std::chrono::duration_cast<Clock::duration>(milliseconds(1) / speed);
+}
+
+bool NodePrograms::exchange(Clock::time_point deadline) {
+  if (Clock::now() - inspected_at_ >= kInspectionInterval) inspect();
+  std::vector<NodeProgram*> programs;
+  std::vector<pollfd> outputs;
+  milliseconds wait =
+      std::clamp(std::chrono::ceil<milliseconds>(deadline - Clock::now()), {}, kInspectionInterval);
+  const auto has_line = [](const NodeProgram* one) {
+    return one->child_->unfinished().find('\n') != std::string_view::npos;
+  };
+  for (NodeProgram* const program : running_) {
+    if (program == nullptr || program->has_ended_) continue;
+    program->flush();
+    if (!program->unwritten_.empty()) wait = std::min(wait, milliseconds(1));
+    if (has_line(program)) wait = {};
+    programs.push_back(program);
+    outputs.push_back({program->child_->output(), POLLIN, 0});
+  }
+  ::poll(outputs.data(), outputs.size(), static_cast<int>(wait.count()));
+  bool has_read = false;
+  for (std::size_t i = 0; i < programs.size(); ++i) {
+    if (outputs[i].revents == 0 && !has_line(programs[i])) continue;
+    for (int line = 0; line < kLinesPerTurn && programs[i]->read(); ++line) has_read = true;
+  }
+  return has_read;
 }
 
 // Time that this process has spent elsewhere does not count, or a script would rush to catch up.
 std::int64_t NodePrograms::wait_until(std::int64_t ms) {
-  clock_at_ = std::max(clock_at_, Clock::now() - milliseconds(2));
-  const Clock::time_point deadline = clock_at_ + milliseconds(ms - clock_ms_);
-  for (bool has_read = false; !has_read;) {
-    std::vector<pollfd> outputs;
-    for (NodeProgram* const program : running_) {
-      if (program == nullptr || program->has_ended_) continue;
-      for (int i = 0; i < kLinesPerTurn && program->read({}); ++i) has_read = true;
-      program->child_->trim_words();
-      outputs.push_back({program->child_->output(), POLLIN, 0});
-    }
-    const milliseconds left = std::chrono::ceil<milliseconds>(deadline - Clock::now());
-    if (left.count() <= 0) break;
-    if (!has_read) ::poll(outputs.data(), outputs.size(), static_cast<int>(left.count()));
+  ms = std::min<std::int64_t>(ms, clock_ms_ + kInspectionInterval.count());
+  if (!in_flight_.empty()) ms = std::min(ms, std::max(in_flight_.front().due_ms, clock_ms_));
+  const Clock::duration tick = tick_;
+  clock_at_ = std::max(clock_at_, Clock::now() - 2 * tick);
+  const Clock::time_point deadline = clock_at_ + (ms - clock_ms_) * tick;
+  const std::size_t earlier = in_flight_.size();
+  exchange(deadline);
+  const std::int64_t spent = (std::min(Clock::now(), deadline) - clock_at_) / tick;
+  clock_at_ += spent * tick;
+  clock_ms_ += spent;
+  // The new messages were sent at the end of the wait.
+  for (std::size_t i = earlier; i < in_flight_.size(); ++i) in_flight_[i].due_ms += spent;
+  for (; !in_flight_.empty() && in_flight_.front().due_ms <= clock_ms_; in_flight_.pop_front())
+    deliver(in_flight_.front(), false);
+  if (!options_.is_totally_available) return clock_ms_;
+  for (auto& [client, open] : open_) {
+    if (open.program->is_paused_) open.sent_ms = clock_ms_;
+    if (clock_ms_ - open.sent_ms < MaelstromWorkload::kTimeoutMs) continue;
+    open.program->fail(fmt::format("every request has to succeed, but {} got no response in {} ms",
+                                   open.body->at("type").get<std::string>(),
+                                   MaelstromWorkload::kTimeoutMs));
   }
-  const milliseconds spent =
-      std::chrono::floor<milliseconds>(std::min(Clock::now(), deadline) - clock_at_);
-  clock_at_ += spent;
-  return clock_ms_ += spent.count();
+  return clock_ms_;
 }
 
 void NodePrograms::pause(int node, bool is_paused) {
   if (NodeProgram* const program = running_.at(static_cast<std::size_t>(node))) {
     program->child_->pause(is_paused);
+    program->is_paused_ = is_paused;
   }
+}
+
+std::vector<ServerLog> NodePrograms::logs() const {
+  std::vector<ServerLog> logs;
+  for (std::size_t node = 0; node < names_.size(); ++node) {
+    const std::string latest = running_[node] == nullptr ? "" : running_[node]->child_->log();
+    logs.push_back({names_[node], options_.command, {}, earlier_logs_[node] + latest});
+  }
+  return logs;
 }
 
 }  // namespace causalcheck

@@ -102,6 +102,15 @@ std::string image_line(const CampaignSummary& s) {
   return counts.empty() ? "" : fmt::format("  {:<20} {}\n", "folders opened", listed(counts));
 }
 
+std::string message_line(const Coverage& coverage) {
+  if (coverage.node_calls == 0) return {};
+  if (coverage.node_messages == 0)
+    return "  messages             none between nodes, so no fault of links can hit\n";
+  return fmt::format(
+      "  messages             {:.1f} between nodes for each call\n",
+      static_cast<double>(coverage.node_messages) / static_cast<double>(coverage.node_calls));
+}
+
 /// How each fault that was asked for fared.
 std::string fault_lines(const CampaignSummary& s) {
   std::string text;
@@ -254,7 +263,7 @@ std::string statistics_lines(const CampaignSummary& s, bool threads) {
       grouped(c.reads_nothing), grouped(c.repeats), grouped(c.skipped), grouped(c.duplicates),
       grouped(c.info), grouped(c.fail));
   text += method_lines(s) + call_error_lines(s) + holds_text(s.holds);
-  if (s.reach.has_network) return text;
+  if (s.reach.has_network) return text + message_line(s.coverage);
   text += threads ? latency_lines(s) + std::string(kOnThreads) : on_fibers(s);
   return text;
 }
@@ -272,8 +281,8 @@ std::string brief_lines(const CampaignSummary& s) {
     const std::string why = s.why_not(id);
     if (!why.empty() && !goes_without_saying(why)) unclaimed.push_back(id);
   }
-  std::string text = checked_lines(s) + long_fault_line(s.long_faults) + image_line(s) +
-                     method_lines(s) + call_error_lines(s) + latency_lines(s, true);
+  std::string text = checked_lines(s) + message_line(s.coverage) + long_fault_line(s.long_faults) +
+                     image_line(s) + method_lines(s) + call_error_lines(s) + latency_lines(s, true);
   if (s.holds.stalled > 0) text += holds_text(s.holds);
   if (!unclaimed.empty()) text += fmt::format("  {:<20} {}\n", "not checked", listed(unclaimed));
   return text + engine_lines(s);

@@ -193,7 +193,7 @@ Attempt<ApiCall> parse_api_call_line(std::string_view line) {
     if (call.reply.is_unknown())
       call.reply.facts = error_facts_in(datum_of(json["facts"].parsed()));
     if (json["node"].parsed().is_number())
-      call.node = static_cast<std::uint32_t>(json["node"].number(0, kNodesMax - 1));
+      call.node = static_cast<std::uint32_t>(json["node"].number(0, kRealTimeNodesMax - 1));
     call.was_repeated = json["repeated"].flag();
     call.outlasted_lag = json["outlasted_lag"].flag();
     call.reply.fatal = implied_fatal_end(call.reply);
@@ -257,8 +257,8 @@ Attempt<NetworkEvent> parse_network_event_line(std::string_view line) {
     event.at = json["at"].number(1, kNever - 1);
     event.ms = static_cast<double>(json["ms"].number(0, UINT64_MAX));
     if (event.kind <= NetworkEvent::Kind::kReceipt) {
-      event.from = static_cast<std::uint32_t>(json["from"].number(0, kNodesMax - 1));
-      event.to = static_cast<std::uint32_t>(json["to"].number(0, kNodesMax - 1));
+      event.from = static_cast<std::uint32_t>(json["from"].number(0, kRealTimeNodesMax - 1));
+      event.to = static_cast<std::uint32_t>(json["to"].number(0, kRealTimeNodesMax - 1));
     }
     json["cause"].read(event.cause);
     json["text"].read(event.text);

@@ -11,6 +11,7 @@
 #include "harness/support/secrets.h"
 #include "harness/support/text/words.h"
 #include "harness/workload/plan/script_rules.h"
+#include "harness/workload/table/maelstrom_draws.h"
 #include "harness/workload/table/network/network_offer.h"
 #include "harness/workload/table/revisions.h"
 
@@ -63,6 +64,16 @@ NetworkDriver::NetworkDriver(OffersApi& api, History history, bool is_stepwise,
 
 void NetworkDriver::add(const NetworkStep& step) {
   steps_.push_back(step);
+  // A busy machine stretches a wait in real time, and the watchdog has to see progress meanwhile.
+  constexpr std::int64_t kPartMs = 500;
+  const bool can_split =
+      offer_.network->is_real_time && step.kind == StepOf::kRun &&
+      (step.until == NetworkStep::Until::kTime || step.until == NetworkStep::Until::kCall);
+  for (std::int64_t left = step.ms - kPartMs; can_split && left > 0; left -= kPartMs) {
+    steps_.back().ms = kPartMs;
+    if (!flush()) return;
+    steps_.emplace_back(step).ms = left;
+  }
   if (is_stepwise_) flush();
 }
 
@@ -97,6 +108,11 @@ void NetworkDriver::idle(std::int64_t ms) {
 
 // The trials and the ending repeat their writes, but such a set gets each element once.
 const Invocation& NetworkDriver::with_new_element(const Invocation& call) {
+  if (const auto workload = writes_unique_value(call) ? maelstrom_workload(offer_) : std::nullopt;
+      workload && !elements_.insert(call.arguments).second) {
+    return renumbered_.emplace_back(
+        probing_request(*workload, static_cast<std::uint32_t>(kScriptEntriesMax + calls_)));
+  }
   if (!offer_.network->is_grow_only || call.verb != ApiVerb::kPut ||
       elements_.insert(call.arguments.at(0)).second)
     return call;

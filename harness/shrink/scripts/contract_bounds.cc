@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <set>
 
 #include "checker/model/model.h"
 #include "checker/model/open_transactions.h"
@@ -73,12 +74,23 @@ bool relies_on_difference(const Invocation& call, const TableOffer& was, const T
   }
 }
 
+/// Whether each put adds a new element to a set, as its own key.
+bool only_grows(const CallScript& script) {
+  std::set<Datum> elements;
+  return std::ranges::all_of(script, [&](const ScriptEntry& entry) {
+    const Datum& given = entry.invocation.arguments;
+    return entry.invocation.verb != ApiVerb::kPut ||
+           (given.at(0) == given.at(1) && elements.insert(given.at(0)).second);
+  });
+}
+
 }  // namespace
 
 ContractBounds::ContractBounds(const History& original)
     : offer_(offer_in(original)), has_declared_types_(has_declared_types(original)) {}
 
 bool ContractBounds::allow(const CallScript& script) const {
+  if (offer_.network && offer_.network->is_grow_only && !only_grows(script)) return false;
   model::TransactionRule rule(offer_.contract.is_isolated);
   for (const ScriptEntry& entry : script) {
     if (entry.is(Verb::kInvoke) && !rule.admits(entry.invocation)) return false;

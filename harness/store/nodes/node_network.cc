@@ -28,7 +28,9 @@ std::uint32_t mix_bits(std::uint32_t x) {
 }
 
 std::size_t checked_node_count(const NodeSet& set) {
-  if (set.count < 2 || set.count > static_cast<int>(kNodesMax)) {
+  const bool fits_real_time =
+      set.wait_until && set.count >= 1 && set.count <= static_cast<int>(kRealTimeNodesMax);
+  if (!fits_real_time && (set.count < 2 || set.count > static_cast<int>(kNodesMax))) {
     throw AdapterMisuse(
         fmt::format("nodes needs a number from 2 to {}, not {}", kNodesMax, set.count));
   }

@@ -65,10 +65,7 @@ Attempt<Datum> offer_of_tables(const MakeApiTable& make, bool is_in_folder) {
       .with("owned", Datum::of_boolean(are_apart && is_declared));
 }
 
-class ApiBackend final : public Backend,
-                         public OffersApi,
-                         public PrefixesKeys,
-                         public ProbesStores {
+class ApiBackend : public Backend, public OffersApi, public PrefixesKeys, public ProbesStores {
  public:
   /// A null `offer` is found out when it is needed. Without `folder` each store gets a new one.
   ApiBackend(MakeApiTable make, Datum offer, const ServedTable& served, std::string folder = {})
@@ -280,6 +277,16 @@ class ApiBackend final : public Backend,
   std::vector<std::pair<std::size_t, Invocation>> states_{};
 };
 
+class ApiBackendWithLogs final : public ApiBackend, public OwnsServers {
+ public:
+  ApiBackendWithLogs(MakeApiTable make, Datum offer, const ServedTable& served)
+      : ApiBackend(std::move(make), std::move(offer), served), logs_(served.logs) {}
+  [[nodiscard]] std::vector<ServerLog> server_logs() const override { return logs_(); }
+
+ private:
+  const std::function<std::vector<ServerLog>()> logs_;
+};
+
 }  // namespace
 
 Result<std::unique_ptr<Backend>> make_api_backend(MakeApiTable make, GuaranteeSet claims) {
@@ -289,8 +296,12 @@ Result<std::unique_ptr<Backend>> make_api_backend(MakeApiTable make, GuaranteeSe
 Result<std::unique_ptr<Backend>> api_backend_here(MakeApiTable make, const ServedTable& served) {
   const Attempt<Datum> offer = offer_of_tables(make, false);
   if (!offer) return Error(ErrorCode::kRejected, offer.error().text);
-  return std::unique_ptr<Backend>(std::make_unique<ApiBackend>(
-      std::move(make), offer->with("in_memory", Datum::of_boolean(true)), served));
+  const Datum here = offer->with("in_memory", Datum::of_boolean(true));
+  if (served.logs) {
+    return std::unique_ptr<Backend>(
+        std::make_unique<ApiBackendWithLogs>(std::move(make), here, served));
+  }
+  return std::unique_ptr<Backend>(std::make_unique<ApiBackend>(std::move(make), here, served));
 }
 
 std::unique_ptr<Backend> api_backend_in(std::string folder, MakeApiTable make,

@@ -1,9 +1,12 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "harness/api_store.h"
+#include "harness/store/server_logs.h"
 
 namespace causalcheck {
 
@@ -21,6 +24,8 @@ struct ServedTable {
   /// The harness has the offer from an earlier process, so hello opens no store to find it out.
   bool is_offer_known = false;
   Time lag_max{};  // as in BackendDeclaration
+  /// Set if the store starts processes: their output in the last run.
+  std::function<std::vector<ServerLog>()> logs{};
 };
 
 /// As `make_api_backend`.

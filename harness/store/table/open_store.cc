@@ -98,6 +98,7 @@ Datum OpenApiStore::offer() const {
     Datum set = Datum::of_object({{"nodes", Datum::of_number(table_->nodes->count)}});
     if (table_->nodes->wait_until) set = set.with("real_time", Datum::of_boolean(true));
     if (table_->nodes->is_grow_only) set = set.with("grow_only", Datum::of_boolean(true));
+    set = set.with("workload", table_->nodes->workload);
     return as_network_offer(network_->first_store()
                                 .offer()
                                 .with("options", Datum::of_object({drawn_.begin(), drawn_.end()}))

@@ -31,9 +31,10 @@ struct ScriptFault {
 };
 
 /// Nodes of a simulated network, a bit for each.
-using NodeMask = std::uint16_t;
+using NodeMask = std::uint32_t;
 inline constexpr std::uint32_t kNodesMax = 16;
-inline constexpr NodeMask kAllNodes = 0xFFFF;
+inline constexpr std::uint32_t kRealTimeNodesMax = 25;
+inline constexpr NodeMask kAllNodes = 0xFFFF'FFFF;
 /// A message that is delayed for so long waits until its link is healed.
 inline constexpr std::int32_t kUntilHealedMs = 1'000'000'000;
 

@@ -66,7 +66,7 @@ ScriptFault read_fault(JsonMembers<>& in) {
 constexpr std::array<const char*, 3> kTriggerMembers{"", "or_after_sends", "or_after_receipts"};
 
 void write_nodes(json& out, const char* member, NodeMask nodes) {
-  for (std::uint32_t node = 0; node < kNodesMax && nodes != kAllNodes; ++node) {
+  for (std::uint32_t node = 0; node < kRealTimeNodesMax && nodes != kAllNodes; ++node) {
     if ((nodes >> node & 1U) != 0) out[member].push_back(node);
   }
 }
@@ -75,7 +75,7 @@ NodeMask read_nodes(const JsonNode& in) {
   if (!in) return kAllNodes;
   NodeMask nodes = 0;
   for (const JsonNode& node : in.list())
-    nodes |= static_cast<NodeMask>(1U << node.number(0, kNodesMax - 1));
+    nodes |= static_cast<NodeMask>(1U << node.number(0, kRealTimeNodesMax - 1));
   return nodes;
 }
 
@@ -117,7 +117,7 @@ NetworkTiming read_timing(JsonMembers<>& in) {
     if (!in[kTriggerMembers.at(i)]) continue;
     timing.trigger = static_cast<NetworkTiming::Trigger>(i);
     in[kTriggerMembers.at(i)].read(timing.count);
-    timing.node = static_cast<std::uint32_t>(in["node"].number(0, kNodesMax - 1));
+    timing.node = static_cast<std::uint32_t>(in["node"].number(0, kRealTimeNodesMax - 1));
   }
   return timing;
 }

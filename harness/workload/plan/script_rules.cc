@@ -91,7 +91,7 @@ std::string problem_with_network(const ScriptEntry& entry) {
     return fmt::format("waits for more than {} ms", kNetworkWaitMsMax);
   }
   if (timing.trigger != NetworkTiming::Trigger::kNone &&
-      (timing.count == 0 || timing.node >= kNodesMax)) {
+      (timing.count == 0 || timing.node >= kRealTimeNodesMax)) {
     return R"(needs a "node", and a number of its messages from 1 on)";
   }
   const NetworkChange& change = entry.change;
@@ -373,7 +373,11 @@ Attempt<void> validate_script(const Plan& plan) {
       problem = fmt::format("puts {} to {} again; a read could not tell which put it shows",
                             causalcheck::quoted(*step.value), shown(step.key));
     }
-    if (i > settle && !can_be_repeated(entry) &&
+    // The final reads of Maelstrom's workloads are operations.
+    const bool is_final_request = i > settle && entry.is(Verb::kInvoke) &&
+                                  entry.invocation.verb == ApiVerb::kOperation &&
+                                  plan.script[settle].timing.wait_ms;
+    if (i > settle && !can_be_repeated(entry) && !is_final_request &&
         !(follows_damage(plan.script, settle) && is_plain_write(entry))) {
       problem = "follows settle, and is not a plain read";
     }

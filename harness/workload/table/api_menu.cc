@@ -8,6 +8,7 @@
 #include "harness/workload/table/burst_draws.h"
 #include "harness/workload/table/call_draws.h"
 #include "harness/workload/table/gap_table.h"
+#include "harness/workload/table/maelstrom_draws.h"
 #include "harness/workload/table/network/network_offer.h"
 #include "harness/workload/table/offer.h"
 #include "harness/workload/table/store_access.h"
@@ -96,6 +97,10 @@ ApiMenu menu_of(TableOffer offer, const Declaration& declared, Pools pools) {
                  : R"(declare eviction: "lru" or "fifo", if the cache promises either)");
   }
   add_unreachable_promises(menu);
+  if (const auto workload = maelstrom_workload(menu.offer); workload && workload->has_requests()) {
+    note_gaps_of_requests(*workload, menu.pools.left_out);
+    return menu;
+  }
   if (!menu.contract.sees_latest()) add_gaps_of_replicas(menu);
   if (menu.offer.network) return menu;
   if (menu.contract.has_concurrent_close && !has_closing_bursts(menu)) {

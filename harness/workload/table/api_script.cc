@@ -18,6 +18,7 @@
 #include "harness/workload/table/effect_draws.h"
 #include "harness/workload/table/fault_draws.h"
 #include "harness/workload/table/life_draws.h"
+#include "harness/workload/table/maelstrom_draws.h"
 #include "harness/workload/table/method_draws.h"
 #include "harness/workload/table/network/network_draws.h"
 #include "harness/workload/table/tour_draws.h"
@@ -56,12 +57,18 @@ class ApiScriptMaker {
 
   void make(KindOfRun wanted) {
     choose_layout(wanted);
-    if (aim_ && !can(KindOfRun::kSet)) make_aimed_run(*aim_);
+    const std::optional<MaelstromWorkload> workload = maelstrom_workload(menu_.offer);
+    if (workload && workload->has_requests()) {
+      draw_requests(*workload, menu_.offer.network->nodes, options_.events, plan_);
+    } else if (aim_ && !can(KindOfRun::kSet)) {
+      make_aimed_run(*aim_);
+    }
     if (plan_.script.empty()) make_run(wanted);
     faults_.finish();
     if (!has_nodes()) return;
     if (settle_in(plan_.script) == plan_.script.size()) calls_.add_call({ApiVerb::kSettle}, "A");
     draw_network(draws_, menu_, network_faults_, is_sequential_, plan_);
+    if (workload) pace_requests(*workload, plan_);
   }
 
  private:

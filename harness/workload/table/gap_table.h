@@ -53,6 +53,9 @@ enum class Gap : std::uint8_t {
   kDuplicatesAfterFault,
   kFaultsInUpgrade,
   kDeathsInCalls,
+  kCommittedOffsets,
+  kReplication,
+  kWriteCycles,
   kLargerStore,
   kLongestTimer,
 };

@@ -3,11 +3,14 @@
 #include <algorithm>
 
 #include "harness/workload/table/argument_draws.h"
+#include "harness/workload/table/maelstrom_draws.h"
 #include "harness/workload/table/offer.h"
 
 namespace causalcheck {
 
 std::vector<ApiCall> probing_calls(const TableOffer& offer) {
+  if (const auto workload = maelstrom_workload(offer); workload && workload->has_requests())
+    return {ApiCall{probing_request(*workload, 1)}};
   ShapeDraws draws(0);
   const Pools pools = pools_for(offer);
   ArgumentDraws arguments(draws, offer, pools);

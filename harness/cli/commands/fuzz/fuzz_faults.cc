@@ -8,8 +8,10 @@
 #include <cstdlib>
 #include <fstream>
 #include <string>
+#include <thread>
 #include <vector>
 
+#include "checker/model/table_offer.h"
 #include "harness/faults/disk_faults.h"
 #include "harness/faults/fails_over.h"
 #include "harness/faults/fault_powers.h"
@@ -70,6 +72,25 @@ std::uint32_t idle_processors() {
   return static_cast<std::uint32_t>(std::max(0, CPU_COUNT(&allowed) - others));
 }
 
+/// How many nodes `backend` has, if they run in real time. Otherwise 0.
+std::uint32_t real_time_nodes(Backend& backend) {
+  const OffersApi* const api = powers_of(backend).api;
+  const std::optional<NetworkOffer> network =
+      api == nullptr ? std::nullopt : TableOffer(api->api_offer()).network;
+  return network && network->is_real_time ? network->nodes : 0;
+}
+
+// One run may take longer than the usual budgets.
+void use_real_time_budgets(const FuzzArguments& a, CampaignOptions& options) {
+  if (a.time.empty() && options.time && options.max_time) {
+    options.time = std::min<std::chrono::nanoseconds>(std::chrono::seconds(30), *options.max_time);
+  }
+  if (a.shrink_time.empty() && options.shrink) {
+    options.shrink->time = std::chrono::seconds(90);
+    options.shrink->candidates_least = 0;
+  }
+}
+
 }  // namespace
 
 Attempt<void> use_faults(const FuzzArguments& a, Backend& backend, CampaignOptions& options) {
@@ -79,6 +100,7 @@ Attempt<void> use_faults(const FuzzArguments& a, Backend& backend, CampaignOptio
   if (kinds->empty() && has_nodes(powers_of(backend))) {
     options.subject_flags += " --faults none";  // which is not the default there
   }
+  if (real_time_nodes(backend) > 0) use_real_time_budgets(a, options);
   if (!a.file_system.empty()) {
     const Attempt<FileSystem> model =
         choose_file_system(a.file_system, options.plan.faults, backend);
@@ -111,6 +133,12 @@ void use_idle_processors(const FuzzArguments& a, Backend& backend, CampaignOptio
   OwnsFolder* const folder = powers_of(backend).folder;
   const DiskFaults* const disk = folder == nullptr ? nullptr : folder->disk_faults();
   if (a.jobs_given || options.runs || !options.time || !a.history.empty()) return;
+  if (const std::uint32_t nodes = real_time_nodes(backend); nodes > 0) {
+    constexpr std::uint32_t kNodesOfAProcessor = 16;  // they mostly wait
+    options.jobs = std::clamp(kNodesOfAProcessor * std::thread::hardware_concurrency() / nodes, 2U,
+                              kDefaultJobsMax);
+    return;
+  }
   const auto* const cluster = dynamic_cast<const OwnsCluster*>(&backend);
   const bool allows_copies = disk != nullptr ? disk->disk_traits().is_self_contained
                                              : cluster != nullptr && cluster->allows_copies();

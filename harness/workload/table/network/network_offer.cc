@@ -37,8 +37,10 @@ Datum as_network_offer(const Datum& offer) {
 Attempt<void> validate_network(const TableOffer& offer) {
   const ContractTerms& contract = offer.contract;
   if (!offer.network) return {};
-  if (offer.network->nodes < 2 || offer.network->nodes > kNodesMax) {
-    return Refusal::because(fmt::format("a network has from 2 to {} nodes", kNodesMax));
+  const std::uint32_t least = offer.network->is_real_time ? 1 : 2;
+  const std::uint32_t most = offer.network->is_real_time ? kRealTimeNodesMax : kNodesMax;
+  if (offer.network->nodes < least || offer.network->nodes > most) {
+    return Refusal::because(fmt::format("a network has from {} to {} nodes", least, most));
   }
   if (!offer.is_disposable && !is_disposable_by_flag()) {
     return Refusal::because(
@@ -69,6 +71,7 @@ std::string_view why_not_on_network(FaultKind kind, const TableOffer& offer) {
     if (offer.network->is_real_time) return "its nodes read the real clock";
     return offer.contract.skew_ms >= 2 ? "" : "its contract's skew_ms allows none";
   }
+  if (offer.network->nodes == 1 && kind != kPause) return "one node has no links";
   if (kind == kDelay || kind == kPartition || kind == kPause) return "";
   if (kFaultsOfLinks.at(static_cast<std::size_t>(offer.contract.links)).contains(kind)) return "";
   return kind == kReset ? R"(that needs links: "tcp" in its contract)"
@@ -81,8 +84,11 @@ FaultSet default_network_faults(const TableOffer& offer) {
     if (why_not_on_network(kFaultsOfNetworks.nth(i), offer).empty())
       kinds.insert(kFaultsOfNetworks.nth(i));
   }
-  // Few programs of Maelstrom keep anything on disk.
-  if (offer.network->is_real_time) kinds.erase(FaultKind::kCrash);
+  // Few programs of Maelstrom keep anything on disk, and it never repeats a message.
+  if (offer.network->is_real_time) {
+    kinds.erase(FaultKind::kCrash);
+    kinds.erase(FaultKind::kDuplicate);
+  }
   return kinds;
 }
 
