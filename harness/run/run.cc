@@ -265,7 +265,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
                                     .contains(FaultKind::kRestartClient)) {
     const std::string_view lacks =
         lacks_for_death_in_call(powers_of(user_backend_), recorded_.declared);
-    if (!lacks.empty()) note_gap(result.coverage.left_out, Gap::kDeathsInCalls, {}, lacks);
+    if (!lacks.empty()) note_gap(result.coverage.left_out, Gap::kDyingClients, {}, lacks);
   }
   if (had_faults_ && faults_->long_fault() != nullptr) {
     result.long_faults = faults_->long_fault()->tally();

@@ -81,7 +81,7 @@ constexpr auto kGapRows = std::to_array<GapRow>({
      "a store that is declared disposable seems to have data of others"},
     {Gap::kRemovalOfKeys, "removal-of-the-tests-keys", "removal of the test's keys", "{}",
      "some may stay in a shared store"},
-    {Gap::kThreadsInTurns, "threads-in-turns", "threads in turns",
+    {Gap::kPlainThreads, "threads-in-turns", "threads in turns",
      "this store ignores {}, and ran on plain threads "
      "(docs/reference/simulation.md#threads-in-turns)",
      "the store ran on plain threads"},
@@ -101,7 +101,7 @@ constexpr auto kGapRows = std::to_array<GapRow>({
      "from then on any message may come again"},
     {Gap::kFaultsInUpgrade, "", "faults during an upgrade",
      "none falls inside the first open of the new version"},
-    {Gap::kDeathsInCalls, "", "clients that die between two requests", "{}"},
+    {Gap::kDyingClients, "", "clients that die between two requests", "{}"},
     {Gap::kCommittedOffsets, "", "committed offsets",
      "they are committed and listed, but any number passes"},
     {Gap::kReplication, "", "replication",

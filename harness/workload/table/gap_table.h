@@ -41,7 +41,7 @@ enum class Gap : std::uint8_t {
   kTransactionsUnderLongFaults,
   kVetoedKeys,
   kRemovalOfKeys,
-  kThreadsInTurns,
+  kPlainThreads,
   kSecondStore,
   kExactReplay,
   // The rest are hints: the store does not promise them, or the chosen mode cannot reach them.
@@ -52,7 +52,7 @@ enum class Gap : std::uint8_t {
   kOrderOfNotifications,
   kDuplicatesAfterFault,
   kFaultsInUpgrade,
-  kDeathsInCalls,
+  kDyingClients,
   kCommittedOffsets,
   kReplication,
   kWriteCycles,
