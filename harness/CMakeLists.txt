@@ -52,6 +52,7 @@ causalcheck_add_library(
 
     campaign/artifacts.cc campaign/artifacts.h
     campaign/backend_subject.cc
+    campaign/backend_worker.h campaign/backend_worker_causes.cc
     campaign/campaign.cc campaign/campaign.h
     campaign/campaign_options.cc
     campaign/campaign_shrink.cc campaign/campaign_shrink.h

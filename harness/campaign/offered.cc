@@ -80,7 +80,7 @@ Coverage offered_by(Backend& backend, const CampaignOptions& options) {
   }
   if (asks_for_turns(options.plan.environment) &&
       powers.declared.execution == Execution::kThreads) {
-    note_gap(coverage.left_out, Gap::kPlainThreads, {},
+    note_gap(coverage.left_out, Gap::kIgnoredTurns, {},
              fmt::format("{}={}", kThreadsVariable, kThreadsInTurns));
   }
   return coverage;

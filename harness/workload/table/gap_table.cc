@@ -81,7 +81,7 @@ constexpr auto kGapRows = std::to_array<GapRow>({
      "a store that is declared disposable seems to have data of others"},
     {Gap::kRemovalOfKeys, "removal-of-the-tests-keys", "removal of the test's keys", "{}",
      "some may stay in a shared store"},
-    {Gap::kPlainThreads, "threads-in-turns", "threads in turns",
+    {Gap::kIgnoredTurns, "threads-in-turns", "threads in turns",
      "this store ignores {}, and ran on plain threads "
      "(docs/reference/simulation.md#threads-in-turns)",
      "the store ran on plain threads"},

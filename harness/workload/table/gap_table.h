@@ -41,7 +41,7 @@ enum class Gap : std::uint8_t {
   kTransactionsUnderLongFaults,
   kVetoedKeys,
   kRemovalOfKeys,
-  kPlainThreads,
+  kIgnoredTurns,
   kSecondStore,
   kExactReplay,
   // The rest are hints: the store does not promise them, or the chosen mode cannot reach them.

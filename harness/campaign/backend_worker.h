@@ -1,0 +1,289 @@
+#pragma once
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "checker/explain.h"
+#include "checker/explain/counterexample.h"
+#include "checker/model/table_offer.h"
+#include "harness/campaign/levels/level_ladder.h"
+#include "harness/campaign/offered.h"
+#include "harness/campaign/replay/recorded.h"
+#include "harness/campaign/replay/saved_options.h"
+#include "harness/campaign/subject.h"
+#include "harness/campaign/table_pace.h"
+#include "harness/run/inconclusive.h"
+#include "harness/run/run_again.h"
+#include "harness/shrink/causes/cause_pass.h"
+#include "harness/shrink/causes/known_causes.h"
+#include "harness/store/backend_powers.h"
+#include "harness/store/offers_api.h"
+#include "harness/store/owns_cluster.h"
+#include "harness/store/owns_folder.h"
+#include "harness/workload/disk/folder_planner.h"
+#include "harness/workload/plan/script_rules.h"
+#include "harness/workload/survey/api_survey.h"
+
+namespace causalcheck {
+
+/// Draws and runs the plans of one job on its backend.
+class BackendWorker final : public Worker {
+ public:
+  BackendWorker(const CampaignOptions& options, const BackendSubject::Guided& guided,
+                std::unique_ptr<Backend> backend, std::shared_ptr<KnownCauses> causes = {})
+      : options_(options),
+        guided_(guided),
+        backend_(std::move(backend)),
+        causes_(std::move(causes)),
+        offered_(offered_by(*backend_, options)) {
+    const FaultPowers powers = powers_of(*backend_);
+    if (const OffersApi* const api = powers.api) {
+      // A cluster is probed while it may still be electing its first leader, and any store with the
+      // default timeout.
+      const bool may_be_slow =
+          dynamic_cast<OwnsCluster*>(backend_.get()) != nullptr ||
+          options.limits.call_timeout.value_or(Time()) > RunInfo{}.call_timeout;
+      planner_.emplace(
+          may_be_slow ? api->api_offer().with("probe_failure", {}) : api->api_offer(),
+          [this](const Plan& plan) { return survey(plan); },
+          [this] { return pace_.are_trials_late(); });
+      if (powers.simulation != nullptr) planner_->postpone_fill();
+    }
+    const bool has_scripts = powers.api == nullptr ||
+                             TableOffer(powers.api->api_offer()).takes_cascade ||
+                             TableOffer(powers.api->api_offer()).takes_stretches;
+    if (powers.folder != nullptr && powers.folder->disk_faults() != nullptr &&
+        powers.simulation == nullptr && has_scripts) {
+      using enum FolderPlanner::Rounds;
+      folder_planner_.emplace(
+          *powers.folder->disk_faults(), deletes_of(powers.declared) != Deletes::kNone,
+          !options.runs       ? kShareOfTime
+          : options.runs == 1 ? kAll
+                              : kOne,
+          FolderPlanner::Table{powers.api, planner_ ? &*planner_ : nullptr, causes_.get()});
+    }
+  }
+
+  [[nodiscard]] Backend* backend() const override { return backend_.get(); }
+  /// After `detach`. Null unless the backend is a cluster.
+  [[nodiscard]] std::unique_ptr<Backend> release_cluster() {
+    return dynamic_cast<OwnsCluster*>(backend_.get()) == nullptr ? nullptr : std::move(backend_);
+  }
+  [[nodiscard]] BackendDeclaration declared() const override { return session_->runner.declared(); }
+  [[nodiscard]] AimSupport aim_support() const override {
+    return planner_ ? AimSupport::kScripts : AimSupport::kCascades;
+  }
+  [[nodiscard]] bool abandoned() const override {
+    return has_stuck_call_ || session_->runner.abandoned();
+  }
+
+  [[nodiscard]] bool may_leak() const override { return session_->runner.simulation() != nullptr; }
+  std::vector<std::string> take_problems() override {
+    if (!may_leak()) return std::exchange(problems_, {});
+    for (std::string& one : runner().simulation()->take_warnings())
+      problems_.push_back(std::move(one));
+    return std::exchange(problems_, {});
+  }
+
+  void attach(const std::string& name, WatchList& watches) override {
+    name_ = name;
+    watches_ = &watches;
+    attached_ = std::chrono::steady_clock::now();
+    RunnerOptions how = judged_as(options_, name);
+    if (folder_planner_) {
+      how.skips_call = [this](std::size_t place) {
+        return folder_planner_->skips_call(place, is_over());
+      };
+    }
+    if (planner_) how.is_late = [this] { return planner_->is_trial_late(); };
+    session_ = std::make_unique<Watched>(*backend_, how, watches);
+  }
+  void detach() override {
+    runs_.reset();
+    // A call that never returned still uses the backend.
+    if (abandoned()) static_cast<void>(backend_.release());
+    session_.reset();
+  }
+
+  bool select(std::uint64_t seed) override {
+    if (!guided_) {
+      // A shard may have no other seeds, and has to run all of its own.
+      if (folder_planner_ && options_.shards == 1 &&
+          folder_planner_->skips_seed(options_.plan, seed, options_.time.value_or(Time::max())))
+        return false;
+      plan_ = draw_plan(options_.plan, seed);
+      if (folder_planner_ && folder_planner_->complete(options_.plan, plan_))
+        return !is_postponed();
+      if (planner_) {
+        std::string seen = planner_->complete(options_.plan, plan_);
+        if (!seen.empty()) seen_in_survey_ = std::move(seen);
+        if (!seen_in_survey_.empty()) return true;
+        if (is_postponed()) return false;
+        pace_.fit(std::chrono::steady_clock::now() - attached_, plan_);
+      }
+      if (causes_ != nullptr && is_of_api(plan_.script)) causes_->avoid(plan_);
+      return true;
+    }
+    runs_.reset();
+    runs_ = guided_(seed);
+    if (runs_ != nullptr) plan_ = runs_->plan();
+    return runs_ != nullptr;
+  }
+  Attempt<std::uint32_t> select(const CorpusEntry& entry) override {
+    if (!entry.sync_plan.empty()) return Refusal::because("it is the plan of a sync engine");
+    runs_.reset();
+    recorded_ = recorded_in(entry);
+    if (const auto fitted = fit_saved_options(recorded_, *backend_); !fitted) return fitted.error();
+    session_ = std::make_unique<Watched>(
+        *backend_, recorded_.checked_alike(judged_as(options_, name_)), *watches_);
+    plan_ = recorded_.plan;
+    return times_again(runner(), plan_);
+  }
+
+  RunResult run() override {
+    if (abandoned())
+      return {.failure = RunFailure{RunFailure::Kind::kOverdue, "a call never returned"}};
+    const auto run_plan = [&] {
+      return runs_ == nullptr ? run_again(runner(), plan_, recorded_.calls())
+                              : runner().run(runs_->plan(), runs_->guide());
+    };
+    if (folder_planner_) folder_planner_->begin_run(plan_);
+    RunResult result = watched(run_plan);
+    if (folder_planner_) folder_planner_->end_run(plan_);
+    if (!guided_ && !recorded_.entry) find_level(result);
+    const std::string seen = std::exchange(seen_in_survey_, {});
+    if (!seen.empty() && result.report.verdict != Verdict::kBreaks && !result.report.cut_off) {
+      cut_off_by("in the trial calls before the run: " + seen, result.report);
+    }
+    has_learned_ = false;
+    calls_before_ = 0;
+    thrown_at_.clear();
+    if (causes_ != nullptr && !result.failure && runs_ == nullptr) {
+      name_cause(result);
+      if (!options_.known_file.empty()) name_faults(result);
+    }
+    return result;
+  }
+  Attempt<bool> has_more(Verdict verdict) override {
+    if (causes_ != nullptr && !has_learned_ && is_of_api(plan_.script)) learn_cause(verdict);
+    if (folder_planner_ && verdict != Verdict::kBreaks) {
+      return folder_planner_->go_on(plan_, runner().bare_history(), [this] { return is_over(); });
+    }
+    return runs_ == nullptr ? Attempt<bool>(false) : runs_->go_on(runner().bare_history(), verdict);
+  }
+  void count(CampaignSummary& summary) const override {
+    if (offered_) summary.coverage.merge(*offered_);
+    offered_.reset();
+    if (planner_) planner_->add_news(summary.coverage);
+  }
+  void count_between_runs(CampaignSummary& summary) override {
+    if (folder_planner_) folder_planner_->add_news(summary.faults);
+  }
+  std::optional<std::string> repeat(RunResult& second) override {
+    return difference(runs_ == nullptr ? plan_ : runner().explicit_plan(plan_), second);
+  }
+
+  [[nodiscard]] std::string history_text() const override {
+    return to_jsonl(session_->runner.history_file(plan_));
+  }
+  [[nodiscard]] BrokenGuarantee describe(const Violation& violation) const override {
+    return describe_broken(violation, session_->runner.history());
+  }
+  Attempt<SavedRun> save(const Report& report, FoundViolation& found) override;
+  Attempt<SavedRun> save_unknown(const std::string& out, const std::string& why,
+                                 const std::string& command) override;
+
+ private:
+  struct Watched {
+    Watched(Backend& backend, const RunnerOptions& how, WatchList& watches)
+        : options(how), runner(backend, how), watch(runner.watched_by(watches)) {}
+    const RunnerOptions options;
+    Runner runner;
+    Watch watch;
+  };
+
+  [[nodiscard]] bool is_over() const {
+    return options_.stopped() ||
+           (options_.time && std::chrono::steady_clock::now() - attached_ > *options_.time);
+  }
+  /// Tells when a search for a cause that begins now has had its share of the campaign's time.
+  /// Known failures need the whole search, since half a cause matches no line.
+  [[nodiscard]] std::function<bool()> deadline_of_cause() const {
+    static constexpr int kShares = 5;
+    return [this, began = std::chrono::steady_clock::now()] {
+      return options_.time && options_.known_file.empty() &&
+             std::chrono::steady_clock::now() - began > *options_.time / kShares;
+    };
+  }
+  bool is_postponed() {
+    return pace_.postpones(std::chrono::steady_clock::now() - attached_, plan_);
+  }
+  Runner& runner() { return session_->runner; }
+  template <class Run>
+  RunResult watched(const Run& make_run) {
+    const auto began = std::chrono::steady_clock::now();
+    session_->watch.arm();
+    RunResult result = make_run();
+    session_->watch.disarm();
+    if (planner_ && !result.failure)
+      pace_.note(runner().bare_history().api_calls.size(),
+                 std::chrono::steady_clock::now() - began);
+    return result;
+  }
+  /// A run that the campaign does not count.
+  RunResult trial(const Plan& plan) {
+    if (abandoned() || options_.stopped()) return {.failure = RunFailure{}};
+    return watched([&] { return runner().run(plan); });
+  }
+  /// The same for the planner, which sees only the history. An exit may have left no trace there.
+  const History* survey(const Plan& plan) {
+    pace_.begin_trial();
+    const RunResult result = trial(plan);
+    pace_.end_trial();
+    if (result.failure) {
+      if (!options_.stopped()) seen_in_survey_ = result.failure->text;
+      return nullptr;
+    }
+    if (result.went_down) seen_in_survey_ = result.report.why;
+    if (const FaultWindow* const crash = failure_in(runner().bare_history()))
+      seen_in_survey_ = crash->detail;
+    return &runner().bare_history();
+  }
+  void name_cause(RunResult& result);
+  void name_faults(RunResult& result);
+  Cause reduce_failure(RunResult& result);
+  void find_level(RunResult& result);
+  void learn_cause(Verdict verdict);
+  std::optional<std::string> difference(const Plan& again, RunResult& second);
+  std::vector<SimulatedStep> confirm(FoundViolation& found);
+  Attempt<SavedRun> write_run(const std::string& out, const Plan& plan, const Report& report,
+                              const std::string& command, const std::vector<SimulatedStep>& steps);
+
+  const CampaignOptions& options_;
+  const BackendSubject::Guided& guided_;
+  std::unique_ptr<Backend> backend_;
+  const std::shared_ptr<KnownCauses> causes_;  // null unless failures are told apart
+  bool has_learned_ = false;                   // the cause of the last run
+  std::uint64_t calls_before_ = 0;             // of the last run, if it has been reduced
+  std::string thrown_at_{};                    // of its cause
+  mutable std::optional<Coverage> offered_;    // until it is counted
+  mutable std::optional<ApiPlanner> planner_{};
+  std::set<std::string> named_{};  // the fingerprints that `name_faults` has made
+  std::string seen_in_survey_{};   // what went wrong there; the next run cannot hold
+  TablePace pace_{options_};
+  std::optional<FolderPlanner> folder_planner_{};
+  LevelLadder ladder_{*backend_};
+  std::string name_{};
+  WatchList* watches_ = nullptr;
+  std::chrono::steady_clock::time_point attached_{};
+  std::unique_ptr<Watched> session_{};
+  Plan plan_{};
+  Recorded recorded_{};  // of a corpus entry
+  std::unique_ptr<GuidedRuns> runs_{};
+  std::vector<std::string> problems_{};
+  bool has_stuck_call_ = false;   // of another runner than that of `session_`
+  bool has_other_steps_ = false;  // two runs with one history did
+};
+
+}  // namespace causalcheck
