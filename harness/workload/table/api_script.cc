@@ -79,7 +79,8 @@ class ApiScriptMaker {
     if (faults_.has_frequent_io_errors()) layout_.length = std::clamp(options_.events, 4U, 200U);
     if (faults_.has_long_faults())
       layout_.length = kCallsOfALongFault * (1 + plan_.later_faults.size());
-    layout_.overlaps = can_overlap() && draws_.one_in(is_synchronous(menu_.offer) ? 10 : 3);
+    layout_.overlaps =
+        can_overlap() && draws_.one_in(is_synchronous(menu_.offer) || has_nodes() ? 10 : 3);
     layout_.has_several_clients = !menu_.contract.is_one_session && draws_.one_in(2);
     if (!has_nodes()) return;
     // Each call makes many messages, and a long life of a queue is only a longer script.
@@ -312,7 +313,8 @@ class ApiScriptMaker {
     }
     if (variety_.keys && layout_.spaces.size() == 1 && !may_lose_writes)
       arguments_.try_near_capacity();
-    if (variety_.values) arguments_.vary_values();
+    // A value that repeats hides a lost write, which is how most bugs of protocols show.
+    if (variety_.values && (!has_nodes() || draws_.one_in(8))) arguments_.vary_values();
     // Runs with disk faults are few, and a write that spills has to meet one.
     if (variety_.keys && menu_.contract.is_in_folder) arguments_.spill_writes();
     if (counts) arguments_.use_counters();

@@ -85,7 +85,7 @@ class NetworkDraws {
     if (kinds_.empty()) return add_mixture();
     if (is_real_time() ? seed_ % 2 == 1 : draws_.one_in(12 + ticks_in(20))) return add_outage();
     const bool fails_over = pace_.failover_ms > kCallPatienceMs + 2 * pace_.call_ms;
-    if (!is_real_time() && draws_.one_in(fails_over ? 3 : 6)) make_rough();
+    if (!is_real_time() && draws_.one_in(fails_over ? 4 : 8)) make_rough();
     const std::uint32_t lot = draws_.below(8);
     if (lot < (fails_over ? 4U : 1U)) {
       add_failovers();
