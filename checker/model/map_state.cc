@@ -367,6 +367,7 @@ void KeyAccess::note_unsynced(const Datum& key, const Cell& cell, std::span<cons
   // A later step of the same call may restore the value.
   const auto is_on_key = [&](const Datum& item) { return item["key"] == key || item.at(0) == key; };
   const bool may_repeat =
+      mode_.shares_keys ||
       std::ranges::find_first_of(next, cell.versions, have_same_value) != next.end() ||
       std::ranges::count_if(call_.invocation.arguments.at(0).items(), is_on_key) > 1;
   if (!may_repeat) state_.unsynced.erase(found);

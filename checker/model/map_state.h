@@ -109,6 +109,7 @@ struct StepMode {
   bool is_alone = false;       // no call overlaps it, even on another key
   bool is_searched = false;
   VersionPruner* pruner = nullptr;
+  bool shares_keys = false;  // with other steps of its commit
 };
 
 /// The keys of a MapState as one call sees and changes them.

@@ -1,5 +1,6 @@
 // What each verb does in the model of a map: step_map of checker/model/map_state.h.
 #include <algorithm>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -464,8 +465,19 @@ class MapStep {
 void step_store_writes(MapState& state, const Contract& contract, const History& history,
                        std::size_t index, StepMode mode) {
   const StoreWrites writes = store_writes_of(index, history, contract);
-  mode.checks = false;  // each result was checked inside the transaction
-  for (const ApiCall& step : writes.with_call) MapStep(state, contract, step, index, mode).run();
+  mode.checks = false;        // each result was checked inside the transaction
+  std::multiset<Datum> keys;  // null stands for a step on several
+  const auto key_of = [](const ApiCall& step) {
+    return row_of(step.invocation.verb).reach == ApiReach::kKey ? step.invocation.arguments.at(0)
+                                                                : Datum();
+  };
+  for (const ApiCall& step : writes.with_call) {
+    if (!state.unsynced.empty()) keys.insert(key_of(step));
+  }
+  for (const ApiCall& step : writes.with_call) {
+    mode.shares_keys = keys.contains(Datum()) || keys.count(key_of(step)) > 1;
+    MapStep(state, contract, step, index, mode).run();
+  }
   for (const ApiCall& step : writes.uncertain)
     MapStep(state, contract, step, index, {StepMode::Effect::kLate, false}).run();
 }
