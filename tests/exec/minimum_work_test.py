@@ -7,6 +7,7 @@ from tests.program import FIND_ONLY, SOURCE, ProgramTest
 STORE = f"""const is = (word) => process.argv.includes(word), shared = new Map([['customer', 'precious']]);
 require('{SOURCE}/libraries/node/api').serve(({{draw}}) => {{
   const map = is('shared') ? shared : new Map();
+  const nested = () => {{ throw new Error('a transaction is open'); }};
   let puts = 0;
   draw('pages', [1, 2, 3]);
   return {{
@@ -16,6 +17,9 @@ require('{SOURCE}/libraries/node/api').serve(({{draw}}) => {{
     }},
     get: (key) => map.get(key), delete: (key) => map.delete(key), size: () => map.size,
     has: (key) => (is('truthy') ? Boolean(map.get(key)) : map.has(is('splits') ? key.split('%').at(-1) : key)),
+    ...(is('nests') && {{begin: (own = new Map()) => ({{
+      put: (key, value) => own.set(key, value), batch: nested, transact: nested,
+      commit: () => own.forEach((value, key) => map.set(key, value)), rollback() {{}}}})}}),
     contract: {{evicts: false, sorted: true}},
   }};
 }}, {{disposable: !is('shared'), strict: true}});
@@ -45,3 +49,6 @@ class MinimumOfWork(ProgramTest):
     def test_only_a_code_says_that_a_store_is_full(self):
         self.assertIn("the table is full", self.fuzz("says-full", "--runs 40", 1))
         self.assertRegex(self.fuzz("says-full code", "--runs 40"), "not tested +a larger store")
+
+    def test_a_write_that_a_transaction_refuses_is_a_gap(self):
+        self.assertIn("--untested batch-inside-a-transaction\n", self.fuzz("nests", "--runs 20", 2))

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "checker/checker.h"
+#include "checker/error_facts.h"
 #include "harness/workload/table/arguments.h"
 #include "harness/workload/table/call_draws.h"
 #include "harness/workload/table/gap_table.h"
@@ -28,6 +29,19 @@ const History* run_tour(const ApiMenu& menu, TrialScript& script, TrialScript::L
   return script.run(length);
 }
 
+/// A transaction may share the functions of its store, some of which begin one of their own.
+const ApiCall* first_refused_step(const History* history) {
+  if (history == nullptr) return nullptr;
+  const auto call =
+      std::ranges::find_if(history->api_calls, &ApiReply::is_unknown, &ApiCall::reply);
+  if (call == history->api_calls.end() || !call->invocation.on.is_number()) return nullptr;
+  const ApiVerbRow& row = row_of(call->invocation.verb);
+  const bool may_nest = row.writes && row.is_on_map() && row.group != ApiGroup::kPlain;
+  return may_nest && call->reply.status == ApiReply::Status::kThrew && !is_defect(call->reply)
+             ? &*call
+             : nullptr;
+}
+
 void check_tour(const History* history, const TrialScript& script, Trials& trials) {
   if (history == nullptr || !trials.findings.empty()) return;
   if (auto finding = script.finding_in(*history, check(*history)))
@@ -46,7 +60,17 @@ void survey_handles(ApiMenu& menu, const Plan& empty, Trials& trials) {
       return run_tour(menu, script, TrialScript::Length::kWhole,
                       [&](TourDraws& tour) { tour.add_handle(opener); });
     };
-    const History* const history = run();
+    const History* history = run();
+    // An error may end the transaction, so the other verbs get a new one.
+    while (const ApiCall* const refused = first_refused_step(history)) {
+      const ApiVerb verb = refused->invocation.verb;
+      if (std::erase(verbs, verb) == 0) break;
+      // No store promises nested transactions.
+      if (verb != ApiVerb::kTransact)
+        note_gap(menu.pools.left_out, Gap::kRefusedStep, row_of(verb).name,
+                 failed_call_text(*refused));
+      history = run();
+    }
     std::erase_if(verbs, needs_clock);
     if (history == nullptr) continue;
     bool is_open = false;

@@ -46,6 +46,8 @@ constexpr auto kGapRows = std::to_array<GapRow>({
      "without read-your-writes, a read may show the value from before it"},
     {Gap::kExpiryInHandle, "expiry-inside-NAME", "expiry inside {}",
      "stores differ in which clock a transaction or snapshot reads"},
+    {Gap::kRefusedStep, "NAME-inside-a-transaction", "{} inside a transaction", "{}",
+     "the transaction lists this write, and raised an error for it"},
     {Gap::kRedelivery, "redelivery_ms", "redelivery_ms",
      "if the queue reads the time in this process, set the option clock"},
     {Gap::kFullCache, "a-full-cache", "a full cache",

@@ -27,6 +27,7 @@ enum class Gap : std::uint8_t {
   kLostValues,
   kEffectOfExpire,
   kExpiryInHandle,
+  kRefusedStep,
   kRedelivery,
   kFullCache,
   kConcurrentClose,
