@@ -196,6 +196,9 @@ class AfterTheFault(Matrix):
         for cell in (cell for cell in self.cells() if cell.column.startswith("table/")):
             with self.subTest(" ".join(cell)):
                 command = self.command(cell._replace(row="none"), [cell.row], 60).removeprefix("causalcheck ")
+                if cell.row in ("ack", "length"):  # a queue may deliver any message again after a fault
+                    self.assertRegex(self.sh(f"causalcheck {command}"), "not tested +duplicates after a fault")
+                    continue
                 verbs = self.result(command)["decided"]["after_faults"][cell.column.split("/")[1]]
                 self.assertIn({"way": "has", "option": "has", "namespace": "get"}.get(cell.row, cell.row), verbs)
 

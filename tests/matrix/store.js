@@ -152,6 +152,10 @@ function make(environment) {
     if (row !== opener) special[row] = () => ({[opener]: () => handleOn(state, opener, save)});
   }
   const verbs = Object.assign({}, ...rows.map((row) => (special[row] ? special[row]() : {[row]: method(row)})));
+  if (host === 'lock-step') { // faults hit only gated calls
+    const storage = environment.gated({...verbs}, {reads: ['get'], writes: ['put']});
+    Object.assign(verbs, {get: (key) => storage.get(key), put: (key, value) => storage.put(key, value)});
+  }
   return {...verbs, ...(host === 'connect' && {connect: () => verbs}),
           contract: {...(consistency && {consistency}), persistent, duplicates: false, watch: ['complete'], ...(!verbs.enqueue && {lag_ms: 20})}};
 }

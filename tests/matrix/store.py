@@ -238,6 +238,9 @@ def make(env=None):
     verbs = {}
     for row in ROWS:
         verbs.update(special[row] if row in special else {row: method(row)})
+    if HOST == "lock-step":  # faults hit only gated calls
+        storage = env.gated(types.SimpleNamespace(**verbs), reads=["get"], writes=["put"])
+        verbs.update(get=storage.get, put=storage.put)
     contract = {"persistent": persistent, "duplicates": False, "watch": ["complete"], **({} if "enqueue" in ROWS else {"lag_ms": 20})}
     if LEVEL:
         contract["consistency"] = LEVEL
