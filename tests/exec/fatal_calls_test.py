@@ -81,7 +81,8 @@ class FatalCalls(ProgramTest):
         for how, error in (("signal", "was ended by signal 12"), ("deferred", "ended with exit code 1: Error: boom")):
             with self.subTest(how):
                 result = self.fuzz(f"node store.js {how}", "--runs 100", 1)
-                self.assertEqual(self.calls_of(result), ["clear()", 'has("a") crashes'])
+                calls = [line for line in self.calls_of(result) if not line.startswith("| ")]  # without the store's output
+                self.assertEqual(calls, ["clear()", 'has("a") crashes'])
                 self.assertIn(error, result["violations"][0]["sentence"])
         self.assertRegex(result["violations"][0]["counterexample"], r"\n  at .* \(store.js:8:")
 

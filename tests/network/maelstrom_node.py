@@ -50,7 +50,8 @@ def serve_register(request):
         registers[key] = body["value" if kind == "write" else "to"]
         # A write that reports an error and takes effect is legal only with an indefinite code.
         code = {"definite-error": 11, "indefinite-error": 1000}.get(BUG) if kind == "write" and body["value"] % 3 == 0 else None
-        code = None if registers[key] in written else code  # a write that never succeeds would break availability
+        if BUG == "indefinite-error" and registers[key] in written:
+            code = None  # in the control, a write that never succeeds would break availability
         written.add(registers[key])
         reply(request, **({"type": "error", "code": code} if code else {}))
 

@@ -30,7 +30,7 @@ class Maelstrom(ProgramTest):
 
     def test_only_a_definite_error_rules_out_an_effect(self):
         self.fuzz("indefinite-error", "lin-kv", 0, f"--faults delay {FIND_ONLY}")
-        self.fuzz("definite-error", "lin-kv", 1)
+        self.assertRegex(self.fuzz("definite-error", "lin-kv", 1), "(integrity|model) breaks: ")
 
     def test_nodes_restart_only_on_request(self):
         self.fuzz("forgets", "g-set", 0, "--faults delay,pause")
