@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "checker/explain/model_counterexample.h"
+#include "checker/model/call_errors.h"
 #include "checker/visible.h"
 #include "harness/run/run_gaps.h"
 #include "harness/workload/table/offer.h"
@@ -63,6 +64,13 @@ void count_by_fault(const History& history, RunResult& result) {
   }
 }
 
+/// Such an error does not show that its method never works.
+bool is_due_to_full_store(std::size_t index, const History& history) {
+  return history.api_calls[index].reply.status == ApiReply::Status::kRejected
+             ? may_be_full(index, history)
+             : has_filled_store(index, history);
+}
+
 void count_by_method(const History& history, const Report& report, Coverage& coverage) {
   struct Tally {
     std::uint64_t succeeded = 0;
@@ -76,7 +84,8 @@ void count_by_method(const History& history, const Report& report, Coverage& cov
     // The reads of a snapshot say nothing about the store's own methods of the same names.
     const bool is_of_snapshot = made.on.is_number() && row_of(made.verb).is_on_map();
     if (is_of_snapshot || row_of(made.verb).is_of_harness()) continue;
-    if (call.reply.status >= ApiReply::Status::kRejected && call.end < first_fault) {
+    if (call.reply.status >= ApiReply::Status::kRejected && call.end < first_fault &&
+        !is_due_to_full_store(i, history)) {
       coverage.api_errors[made.method()].merge({1, visible(call.reply.result.text())});
     }
     if (!call.reply.is_ok()) continue;
