@@ -54,7 +54,7 @@ class Replica:
     async def get(self, key):
         entry = await self.exchange(key, (0, ""))
         await self.exchange(key, entry)
-        return entry[1] or None
+        return entry[1] if entry[0] else None
 
 @store_test(disposable=True)
 def test_register(env):
