@@ -67,8 +67,8 @@ void count_by_fault(const History& history, RunResult& result) {
 /// Such an error does not show that its method never works.
 bool is_due_to_full_store(std::size_t index, const History& history) {
   return history.api_calls[index].reply.status == ApiReply::Status::kRejected
-             ? may_be_full(index, history)
-             : has_filled_store(index, history);
+             ? model::may_be_full(index, history)
+             : model::has_filled_store(index, history);
 }
 
 void count_by_method(const History& history, const Report& report, Coverage& coverage) {

@@ -180,12 +180,16 @@ class Advice(AimedRunsTest):
     def test_unknown_is_short_and_names_an_option(self) -> None:
         self.table()
         for language, flags, advice in (("go", f"{NO_TIME} --faults heavy", r"Set Time: \d+ \* time.Second"),
-                                        ("rust", "--runs 2 --shard 1/2 --faults heavy", r"set \.runs\(100\)"),
+                                        ("rust", f"{NO_TIME} --faults heavy", r"Set \.time\(.*from_secs\(\d+\)"),
                                         ("python", "--runs 2 --claim serializable", "the option claims")):
             said = self.said(language, flags, 2)
             self.assertRegex(said, advice)
             self.assertEqual(re.findall(r" --\w+", said), [])
             self.assertLessEqual(len(said.splitlines()), 6, said)
+
+    def test_one_seed_names_the_faults_that_it_left_out(self) -> None:
+        self.table()
+        self.assertRegex(self.said("node", "--runs 1 --faults heavy", 0), "not tested .*without the faults .*partition")
 
     def test_a_passing_test_names_options_too(self) -> None:
         self.table()
