@@ -60,5 +60,5 @@ class Yjs(ExampleTest):
         self.assertRegex(self.holds(100), r"gives +eventual")
 
     def test_a_fixed_client_id_corrupts_the_document(self) -> None:
-        # Two updates with one id make the replicas differ, or move a value to another key.
-        self.misuse_breaks("convergence|model")
+        # Two updates with one id make the replicas differ, lose the second write, or move a value to another key.
+        self.misuse_breaks("convergence|no-lost-writes|model")
