@@ -130,7 +130,7 @@ class BackendWorker final : public Worker {
     if (runs_ != nullptr) plan_ = runs_->plan();
     return runs_ != nullptr;
   }
-  Attempt<std::uint32_t> select(const CorpusEntry& entry) override {
+  [[nodiscard]] Attempt<std::uint32_t> select(const CorpusEntry& entry) override {
     if (!entry.sync_plan.empty()) return Refusal::because("it is the plan of a sync engine");
     runs_.reset();
     recorded_ = recorded_in(entry);
@@ -165,7 +165,7 @@ class BackendWorker final : public Worker {
     }
     return result;
   }
-  Attempt<bool> has_more(Verdict verdict) override {
+  [[nodiscard]] Attempt<bool> has_more(Verdict verdict) override {
     if (causes_ != nullptr && !has_learned_ && is_of_api(plan_.script)) learn_cause(verdict);
     if (folder_planner_ && verdict != Verdict::kBreaks) {
       return folder_planner_->go_on(plan_, runner().bare_history(), [this] { return is_over(); });
@@ -190,9 +190,9 @@ class BackendWorker final : public Worker {
   [[nodiscard]] BrokenGuarantee describe(const Violation& violation) const override {
     return describe_broken(violation, session_->runner.history());
   }
-  Attempt<SavedRun> save(const Report& report, FoundViolation& found) override;
-  Attempt<SavedRun> save_unknown(const std::string& out, const std::string& why,
-                                 const std::string& command) override;
+  [[nodiscard]] Attempt<SavedRun> save(const Report& report, FoundViolation& found) override;
+  [[nodiscard]] Attempt<SavedRun> save_unknown(const std::string& out, const std::string& why,
+                                               const std::string& command) override;
 
  private:
   struct Watched {
@@ -257,8 +257,9 @@ class BackendWorker final : public Worker {
   void learn_cause(Verdict verdict);
   std::optional<std::string> difference(const Plan& again, RunResult& second);
   std::vector<SimulatedStep> confirm(FoundViolation& found);
-  Attempt<SavedRun> write_run(const std::string& out, const Plan& plan, const Report& report,
-                              const std::string& command, const std::vector<SimulatedStep>& steps);
+  [[nodiscard]] Attempt<SavedRun> write_run(const std::string& out, const Plan& plan,
+                                            const Report& report, const std::string& command,
+                                            const std::vector<SimulatedStep>& steps);
 
   const CampaignOptions& options_;
   const BackendSubject::Guided& guided_;
