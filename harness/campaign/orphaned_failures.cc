@@ -100,10 +100,11 @@ void record_kept_run(const NamedTest& test, const std::string& language, TestOut
     const bool is_own = std::ranges::count(own, folder) > 0;
     if (!is_own && (!ran || (!keeps && before && *ran < *before))) idle.push_back(folder);
   }
-  // In the first run of a suite, their test may be still to come.
-  if (before) {
+  // In the first run of a suite, their test may be still to come. A test that has found its own
+  // folder was not renamed, and may only be running alone.
+  if (before && !keeps) {
     outcome.warning += line("warning", idle, "have not run since this test first ran here");
-  } else if (!keeps) {
+  } else if (before || !keeps) {
     outcome.message += line("note", idle, "have not run here yet");
   }
 }
