@@ -64,7 +64,7 @@ std::vector<ScriptEntry> plainer_network_entries(const ScriptEntry& entry, std::
     reverse.both_ways = false;
     std::swap(reverse.from, reverse.to);
   }
-  if (change.count > 1) add().change.count = 1;
+  if (change.count > 1 || change.fault == FaultKind::kReorder) add().change.count = 1;
   if (change.ms > 0 && change.fault != FaultKind::kSkew) add().change.ms = kUntilHealedMs;
   const bool has_links = change.fault != FaultKind::kCrash && change.fault != FaultKind::kPause &&
                          change.fault != FaultKind::kSkew;
