@@ -21,6 +21,7 @@
 #include "harness/store/offers_api.h"
 #include "harness/store/owns_cluster.h"
 #include "harness/store/owns_folder.h"
+#include "harness/store/simulated.h"
 #include "harness/workload/disk/folder_planner.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/survey/api_survey.h"
