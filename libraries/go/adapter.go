@@ -49,6 +49,8 @@ func (a *adapter) newStore(env *Env) (*store, error) {
 		if err := a.startNodes(s); err != nil {
 			return nil, err
 		}
+	} else if env.invariants != nil {
+		return nil, misuse("NetworkInvariant is for a set of nodes; return the result of causalcheck.Nodes")
 	} else if a.options.Synctest {
 		return nil, misuse("Options.Synctest is for a set of nodes; return the result of causalcheck.Nodes")
 	}
@@ -104,7 +106,7 @@ func (s *store) offer() object {
 		offer["tokens"] = s.hasTokens
 	}
 	if s.network != nil {
-		offer["network"] = object{"nodes": len(s.network.nodes)}
+		offer["network"], offer["checks_events"] = object{"nodes": len(s.network.nodes)}, true
 	}
 	return offer
 }

@@ -40,6 +40,11 @@ type Contract struct {
 	SkewMillis      *int   `json:"skew_ms,omitempty"`
 	FailoverMillis  int    `json:"failover_ms,omitempty"`
 	EndlessMessages bool   `json:"endless_messages,omitempty"`
+
+	KeptNeedsSync bool     `json:"kept_needs_sync,omitempty"` // a crash undoes the changes of Kept since the last finished sync
+	Tolerates     int      `json:"tolerates,omitempty"`       // so many nodes may stay down or cut off while the others serve
+	TakesNode     []string `json:"takes_node,omitempty"`      // the names of Ways with MaintainNode
+	RemovesNode   []string `json:"removes_node,omitempty"`    // the same, if that node need not serve afterwards
 }
 
 // Bool returns a pointer to b, for the fields whose default is not false.
@@ -63,20 +68,15 @@ func (c Contract) declared() any {
 	return wire
 }
 
-func (c Contract) watchesAre(promise string) bool {
-	for _, given := range c.Watch {
-		if given == promise {
+func (c Contract) watchesAre(promise string) bool { return contains(c.Watch, promise) }
+
+func (c Contract) hasStep(op Op) bool { return c.Steps == nil || contains(c.Steps, op) }
+
+func contains[T comparable](list []T, wanted T) bool {
+	for _, given := range list {
+		if given == wanted {
 			return true
 		}
 	}
 	return false
-}
-
-func (c Contract) hasStep(op Op) bool {
-	for _, given := range c.Steps {
-		if given == op {
-			return true
-		}
-	}
-	return c.Steps == nil
 }

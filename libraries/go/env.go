@@ -18,10 +18,11 @@ type Env struct {
 	offset     atomic.Int64 // of the clock, as a Duration
 	kept       keptResults  // they outlast a reopening
 
-	nodes  *nodeSet // set by Nodes
-	seed   uint32
-	traces bool
-	marks  bool
+	nodes      *nodeSet // set by Nodes
+	invariants []func(after, before []any) error
+	seed       uint32
+	traces     bool
+	marks      bool
 }
 
 // Now returns the time on the clock that the test moves if Options.Clock is set.

@@ -50,12 +50,16 @@ func (m methods) anyWay(verb string) string {
 	if m[verb] != nil {
 		return verb
 	}
+	return append(m.ways(verb), "")[0]
+}
+
+func (m methods) ways(verb string) (names []string) {
 	for _, name := range m.verbs() {
 		if verbOf(name) == verb {
-			return name
+			names = append(names, name)
 		}
 	}
-	return ""
+	return names
 }
 
 func verbOf(name string) string {
@@ -94,6 +98,7 @@ func (t Table[K, V]) methods() methods {
 	t.addQueueVerbs(m)
 	m.addAction("sync", t.Sync)
 	m.addAction("maintain", t.Maintain)
+	m.add("maintain", t.MaintainNode != nil, func(a Args) (any, error) { return nil, t.MaintainNode(a.Int(0)) })
 	m.addAction("invariant", t.Invariant)
 	for way, table := range t.Ways {
 		for verb, f := range table.methods() {
@@ -222,6 +227,17 @@ func (o Operation) call(args Args) (any, error) {
 	return json.RawMessage(text), nil
 }
 
+func (t *Table[K, V]) checkNodeWays() error {
+	agrees := t.MaintainNode == nil
+	for name, way := range t.Ways {
+		agrees = agrees && (way.MaintainNode != nil) == (contains(t.Contract.TakesNode, name) || contains(t.Contract.RemovesNode, name))
+	}
+	if !agrees {
+		return misuse("MaintainNode belongs in exactly those Ways that Contract.TakesNode or Contract.RemovesNode lists")
+	}
+	return nil
+}
+
 // description is a store's Table without its types.
 type description struct {
 	methods    methods
@@ -236,6 +252,7 @@ type opener func(*Env) (description, error)
 func erased[K, V Data](open func(*Env) (Table[K, V], error)) opener {
 	return func(env *Env) (description, error) {
 		table, err := open(env)
+		err = firstError(err, table.checkNodeWays())
 		operations := object{}
 		for name, operation := range table.Operations {
 			operations[name] = mapped(operation.Params, func(param Param) any { return param.kind })

@@ -30,10 +30,15 @@ type network struct {
 	sendsByDepth []int
 	isLate       atomic.Bool // the request's deadline is near
 
-	calls    []*networkCall
-	finished []*networkCall // in the current event
-	moved    map[string]whereabouts
-	tokens   registry[string, string]
+	calls     []*networkCall
+	openCalls int
+	finished  []*networkCall // in the current event
+	moved     map[string]whereabouts
+	tokens    registry[string, string]
+
+	states, statesBefore []any // pointers, by node
+	checksVerb           bool
+	noted                int
 
 	failure   error
 	lost      string // why the run cannot be simulated any further
@@ -58,12 +63,15 @@ type networkResponse struct {
 	Depth    int        `json:"depth"`
 	Sends    [][]any    `json:"sends"`
 	Receipts [][3]int64 `json:"receipts"`
+	Notes    [][]any    `json:"notes,omitempty"`
+	Syncs    bool       `json:"syncs,omitempty"`
+	Broken   []any      `json:"broken,omitempty"`
 	Failure  []any      `json:"failure,omitempty"`
 	Storm    *int       `json:"storm,omitempty"`
 }
 
 func (r *networkResponse) clearLists() {
-	r.Passed = nil
+	r.Passed, r.Notes = nil, nil
 	r.At, r.Ended, r.Hits, r.Sends, r.Receipts = []int64{}, [][]any{}, []int{}, [][]any{}, [][3]int64{}
 }
 
@@ -75,25 +83,33 @@ func startNetwork(env *Env, test supervisor, inBubble bool) (*network, error) {
 	useOneThread.Do(func() { runtime.GOMAXPROCS(1) })
 	n := &network{env: env, test: test, moved: map[string]whereabouts{}}
 	n.told.clearLists()
+	n.states, n.statesBefore = make([]any, env.nodes.count), make([]any, env.nodes.count)
 	for id := 0; id < env.nodes.count; id++ {
-		n.nodes = append(n.nodes, &nodeState{id: id, kept: env.nodes.newKept()})
+		empty := disk{syncMillis: 1, durable: keptCopy{kept: env.nodes.newKept()}}
+		n.nodes = append(n.nodes, &nodeState{id: id, kept: env.nodes.newKept(), disk: empty})
 		n.links = append(n.links, make([]link, env.nodes.count))
 	}
 	if n.scheduler = newLockStep(n); inBubble {
 		n.scheduler = newBubble(n)
 	}
+	var err error // of a start; the first response reports that of an inspection
 	n.inLoop(func() {
 		for _, node := range n.nodes {
 			if n.failure == nil {
 				n.start(node)
+				err = n.failure
+				n.inspect(node)
 			}
 		}
 	})
 	if n.lost != "" && n.nodes[0].life.store == nil {
 		return nil, misuse(n.lost)
 	}
-	if n.failure != nil {
-		return nil, firstError(n.failure, n.close())
+	if err == nil && env.invariants != nil && n.nodes[0].life.state == nil {
+		err = misuse("NetworkInvariant needs the states of the nodes; call OfferState when a node starts")
+	}
+	if err != nil {
+		return nil, firstError(err, n.close())
 	}
 	n.described = n.nodes[0].life.store.description
 	return n, nil
@@ -161,12 +177,14 @@ func (n *network) perform(steps []any) networkResponse {
 	return told
 }
 
-func (n *network) isOver() bool { return n.failure != nil || n.told.Storm != nil || n.lost != "" }
+func (n *network) isOver() bool {
+	return n.failure != nil || n.told.Broken != nil || n.told.Storm != nil || n.lost != ""
+}
 
 // fail ends the run.
-func (n *network) fail(node *nodeState, err error) {
+func (n *network) fail(node *nodeState, err error, origin ...frame) {
 	if n.failure == nil {
-		n.failure, n.told.Failure = err, []any{node.id, "threw", err.Error(), "", factsOf(err, nil)}
+		n.failure, n.told.Failure = err, []any{node.id, "threw", err.Error(), "", factsOf(err, origin)}
 	}
 }
 
@@ -196,7 +214,15 @@ func (n *network) step(step Args) {
 	case "crash":
 		n.crash(node, step[2] == true)
 	case "start":
+		if len(step) > 2 && step[2] == true {
+			node.kept = node.life.copyOfKept(node.disk.durable.kept)
+		}
 		n.start(node)
+		n.inspect(node)
+	case "disk":
+		node.disk.syncMillis = step.int64(2)
+	case "check":
+		n.checksVerb = true
 	case "pause":
 		node.isPaused = true
 	case "resume":
@@ -215,7 +241,7 @@ func (n *network) run(end int64, until condition) {
 	for n.until = until; !n.isOver() && !n.isMet(); n.endFinished() {
 		if e := n.queue.takeDue(n.clock); e != nil {
 			n.runEvent(e)
-			if n.depth = 0; n.isLate.Load() && !n.isOver() {
+			if n.isLate.Load() && !n.isOver() {
 				n.giveUp(e.node)
 			}
 		} else if n.clock < end {
@@ -264,6 +290,9 @@ func (n *network) runEvent(e *event) {
 		n.scheduler.handle(l, e.fire)
 	}
 	n.settle(node)
+	n.depth = 0
+	n.endFinished()
+	n.inspect(node)
 }
 
 func (n *network) scheduleTimer(timer *event, ms int64) {
@@ -291,6 +320,7 @@ func (n *network) resume(node *nodeState) {
 func (n *network) crash(node *nodeState, keepsMessages bool) {
 	n.mark(node)
 	node.life.die()
+	n.states[node.id] = nil
 	inbox := node.inbox
 	node.isPaused, node.keepsMessages, node.inbox = false, keepsMessages, nil
 	for _, e := range inbox {

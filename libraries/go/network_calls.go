@@ -41,6 +41,7 @@ func callOf(wire Args) call {
 func (n *network) addCall(home *nodeState, tries int, made call) {
 	c := &networkCall{call: made, number: len(n.calls), tries: tries, node: home, moves: n.moved[made.client].moves}
 	n.calls = append(n.calls, c)
+	n.openCalls++
 	if c.method == "reconnect" {
 		n.reconnect(c)
 		return
@@ -109,6 +110,7 @@ func (n *network) endCall(c *networkCall, result any, problem []any) {
 		return
 	}
 	c.hasEnded = true
+	n.openCalls--
 	n.tick++
 	ended := []any{c.number, n.tick, n.clock, c.node.id, result}
 	if problem != nil {

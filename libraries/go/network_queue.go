@@ -2,11 +2,11 @@ package causalcheck
 
 import "container/heap"
 
-// event is a call, a message, a timer or a new connection.
+// event is a call, a message, a timer, the end of a sync or a new connection.
 type event struct {
 	due, order  int64
 	node        *nodeState
-	life        *life // of a timer or a connection, which ends with it
+	life        *life // of a timer, a sync or a connection, which ends with it
 	isCancelled bool
 
 	call *networkCall

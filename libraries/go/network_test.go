@@ -2,6 +2,7 @@ package causalcheck
 
 import (
 	"encoding/json"
+	"errors"
 	"runtime"
 	"strings"
 	"testing"
@@ -93,6 +94,8 @@ func TestMistakesAreNamed(t *testing.T) {
 		for message, mistake := range map[string]func(*testNode){
 			"cannot wait":              func(node *testNode) { node.Sleep(time.Second) },
 			"the message has a func()": func(node *testNode) { node.Send(1, func() {}) },
+			"the state has a chan int": func(node *testNode) { OfferState(node, func() chan int { return make(chan int) }) },
+			"call OfferState":          func(node *testNode) { NetworkInvariant(node.life.network.env, func(_, _ []*int) error { return nil }) },
 			"Kept has a chan int":      func(node *testNode) { node.Kept.any = make(chan int) },
 		} {
 			expectText(t, respond(t, inBubble, `[["crash", 0, false]]`, func(node *testNode) Strings {
@@ -101,6 +104,9 @@ func TestMistakesAreNamed(t *testing.T) {
 			}), message)
 		}
 		expectText(t, respond(t, inBubble, `[]`, func(*testNode) Strings { return Strings{} }), "has to return its table")
+		expectText(t, respond(t, inBubble, `[]`, func(*testNode) Strings {
+			return Strings{Ways: map[string]Strings{"add": {MaintainNode: func(int) error { return nil }}}}
+		}), "Contract.TakesNode")
 	})
 }
 
@@ -120,4 +126,70 @@ func TestALeakInABubbleIsReported(t *testing.T) {
 		go func() { select {} }()
 		return Strings{Put: acceptPut}
 	}), "goroutines of the nodes are left")
+}
+
+func TestACrashKeepsTheLatestFinishedSync(t *testing.T) {
+	inBothModes(t, func(t *testing.T, inBubble bool) {
+		for ms, kept := range map[string]string{"4": "nil", "5": "1", "10": "3"} {
+			steps := `[["disk", 0, 5], ` + putStep + `, ["run", ` + ms + `, "", 0, 0], ["crash", 0, false], ["start", 0, true]]`
+			found := ""
+			respond(t, inBubble, steps, func(node *testNode) Strings {
+				found = textOf(&node.Kept.any)
+				return Strings{Put: func(string, string) error {
+					node.Kept.any = 1
+					node.Sync(nil).Wait()
+					node.Kept.any = 2
+					node.Sync(nil)
+					node.Sleep(time.Millisecond)
+					node.Kept.any = 3
+					node.SyncNow()
+					node.Kept.any = 4
+					return nil
+				}}
+			})
+			expectText(t, found, kept)
+		}
+	})
+}
+
+func TestAnInvariantSeesCopiesOfTheStates(t *testing.T) {
+	inBothModes(t, func(t *testing.T, inBubble bool) {
+		expectText(t, respond(t, inBubble, `[["crash", 0, false], ["run", 9, "", 0, 0]]`, func(node *testNode) Strings {
+			terms := []int{2}
+			OfferState(node, func() []int { return terms })
+			NetworkInvariant(node.life.network.env, func(after, before []*[]int) error {
+				if before[1] != nil && (*after[1])[0] < (*before[1])[0] {
+					return errors.New(textOf(&after))
+				}
+				return nil
+			})
+			if inBubble {
+				time.AfterFunc(time.Millisecond, func() { terms[0]-- })
+			} else {
+				node.After(time.Millisecond, func() { terms[0]-- })
+			}
+			return Strings{Put: acceptPut}
+		}), `"broken":[1,"[nil, [1]]"]`)
+	})
+}
+
+func TestOnlyAVerbInvariantThatReturnsAtOnceIsChecked(t *testing.T) {
+	inBothModes(t, func(t *testing.T, inBubble bool) {
+		for name, first := range map[string]func(*testNode) error{
+			"fails":   func(*testNode) error { return nil },
+			"rejects": func(*testNode) error { return ErrRejected },
+			"sends":   func(node *testNode) error { node.Send(1, 0); return nil },
+			"waits":   func(node *testNode) error { node.Sleep(time.Millisecond); return nil },
+		} {
+			told := respond(t, inBubble, `[["check", 0], `+putStep+`, ["run", 9, "", 0, 0]]`, func(node *testNode) Strings {
+				return Strings{
+					Put:       func(string, string) error { node.Sleep(time.Millisecond); return nil },
+					Invariant: func() error { return firstError(first(node), errors.New("unsorted")) },
+				}
+			})
+			if expectText(t, told, `"ended":[[0,`); strings.Contains(told, "unsorted") != (name == "fails") {
+				t.Error(name, told)
+			}
+		}
+	})
 }

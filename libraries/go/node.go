@@ -52,7 +52,7 @@ type nodeSet struct {
 type Node[M, S any] struct {
 	ID    int   // from 0
 	Peers []int // the other nodes, in ascending order
-	Kept  *S    // zero at the first start; later a copy of what it was at the moment of the crash
+	Kept  *S    // zero at the first start; later a copy of what it was at the crash, or at the last Sync if it needs one
 
 	life *life
 }

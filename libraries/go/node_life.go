@@ -19,6 +19,7 @@ type nodeState struct {
 	id            int
 	life          *life // the latest
 	kept          any   // a pointer
+	disk          disk
 	inbox         []*event
 	isPaused      bool
 	keepsMessages bool
@@ -38,6 +39,11 @@ type life struct {
 	waiters   []*waiter
 	context   context.Context
 	cancel    func()
+
+	lastSyncDue int64
+	state       func() any // returns a pointer to a copy
+	stateText   string
+	invariants  []string // the ways of that verb
 }
 
 // enter takes the network's lock for a call from the user's code, and returns it.
@@ -86,6 +92,7 @@ func (n *network) start(node *nodeState) {
 		}
 		l.store = &store{description: described, env: n.env, test: n.test, life: l, tokens: &n.tokens}
 		l.store.root.start(described.methods)
+		l.invariants = described.methods.ways("invariant")
 	})
 	n.settle(node)
 	if l.store == nil {
@@ -99,11 +106,7 @@ func (l *life) die() {
 	if !l.isAlive {
 		return
 	}
-	kept, err := deepCopy(l.node.kept)
-	if err != nil {
-		l.network.fail(l.node, misuse("Kept "+err.Error()))
-	}
-	l.node.kept = kept
+	l.node.kept = l.copyOfKept(l.node.kept)
 	l.end()
 }
 

@@ -163,6 +163,7 @@ func (b *bubble) advance(to int64) {
 	synctest.Wait()
 	b.network.lock.Lock()
 	b.readClock()
+	b.network.inspectAll()
 }
 
 func (b *bubble) readClock() { b.network.clock = time.Now().UnixMilli() - wallClockStart }

@@ -77,6 +77,8 @@ type Table[K, V Data] struct {
 	Sync      func() error
 	Maintain  func() error
 	Invariant func() error
+	// MaintainNode replaces Maintain in those of the Ways that Contract.TakesNode or Contract.RemovesNode lists.
+	MaintainNode func(node int) error
 
 	Enqueue func(V) error
 	Dequeue func() (*Message[V], error) // nil if the queue is empty

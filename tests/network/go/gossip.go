@@ -3,6 +3,7 @@ package main
 
 import (
 	"log"
+	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -17,9 +18,12 @@ type rumour struct {
 }
 
 type diary struct {
-	starts int
-	log    []string
+	starts  int
+	log     []string
+	counter int
 }
+
+var hasDisk = os.Getenv("GOSSIP_DISK") == "1"
 
 type notHere struct{}
 
@@ -34,7 +38,13 @@ func startGossip(node *cc.Node[rumour, diary]) (cc.Strings, error) {
 		}
 	}
 	sendLate := func() { sendToPeers("late", kept.starts, "") }
+	save := func() {
+		if hasDisk {
+			node.SyncNow()
+		}
+	}
 	kept.starts++
+	save()
 	cancel := node.After(30*time.Millisecond, sendLate)
 	node.Every(17*time.Millisecond, func() {
 		if top := int(node.Random() >> 60); top < 6 {
@@ -47,6 +57,7 @@ func startGossip(node *cc.Node[rumour, diary]) (cc.Strings, error) {
 		case m.kind == "write":
 			node.Send(from, rumour{"ack", m.number, ""})
 			kept.log = append(kept.log, m.text)
+			save()
 		case m.kind == "ack":
 			waiting[m.number].Resolve(nil)
 			delete(waiting, m.number)
@@ -70,13 +81,27 @@ func startGossip(node *cc.Node[rumour, diary]) (cc.Strings, error) {
 		number := 100*kept.starts + len(kept.log)
 		sendToPeers("write", number, value)
 		kept.log = append(kept.log, value)
+		save()
 		waiting[number] = cc.NewFuture[error](node)
 		return waiting[number].Wait()
 	}
 	get := func(string) (string, bool, error) { return strings.Join(kept.log, ","), true, nil }
+	poke := func(id int) error {
+		kept.counter += id + 1
+		node.Sync(func() { kept.counter += 100 })
+		if id == 0 {
+			node.SyncNow()
+		}
+		return nil
+	}
+	contract, ways := cc.Contract{Consistency: "eventual"}, map[string]cc.Strings{}
+	if hasDisk {
+		contract.KeptNeedsSync, contract.TakesNode, ways["poke"] = true, []string{"poke"}, cc.Strings{MaintainNode: poke}
+		cc.OfferState(node, func() int { return kept.counter })
+	}
 	// A session token is the ids of the nodes that the client has been at.
 	connect := func(_, token string) (cc.Strings, error) {
-		return cc.Strings{Put: put, Token: func() string { return token + strconv.Itoa(node.ID) },
+		return cc.Strings{Put: put, Ways: ways, Token: func() string { return token + strconv.Itoa(node.ID) },
 			Get: func(key string) (string, bool, error) {
 				if key == "token" {
 					return token, true, nil
@@ -84,10 +109,15 @@ func startGossip(node *cc.Node[rumour, diary]) (cc.Strings, error) {
 				return get(key)
 			}}, nil
 	}
-	return cc.Strings{Put: put, Get: get, ConnectWithToken: connect, Contract: cc.Contract{Consistency: "eventual"}}, nil
+	return cc.Strings{Put: put, Get: get, ConnectWithToken: connect, Ways: ways, Contract: contract}, nil
 }
 
-func gossip(env *cc.Env) (cc.Strings, error) { return cc.Nodes(env, 3, startGossip) }
+func gossip(env *cc.Env) (cc.Strings, error) {
+	if hasDisk {
+		cc.NetworkInvariant(env, func(_, _ []*int) error { return nil })
+	}
+	return cc.Nodes(env, 3, startGossip)
+}
 
 func main() {
 	if err := cc.Serve(cc.Options{Disposable: true}, gossip); err != nil {
