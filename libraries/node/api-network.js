@@ -8,6 +8,7 @@ const idle = require('./api-idle.js');
 const {NodeState, deepCopy} = require('./api-node.js');
 const {UNTRACKED, EventQueue, real, resetRuntime, runtime} = require('./api-runtime.js');
 const {OpenStore, SKIPPED, isPromise} = require('./api-store.js');
+const {AdapterError} = require('./api-values.js');
 const {Rejected} = require('./causalcheck.js');
 
 /** @typedef {import('./api-node.js').Event} Event */
@@ -32,10 +33,21 @@ const EVENTS_PER_CLOCK_READ = 16;
 const WAITS_BEFORE_DEADLINE = 1000;  // in one event
 const PATIENCE_MS = 2000;  // of real time, for a start or a close
 
+/** @param {unknown} data */
+const textOf = (data) => inspect(data, {breakLength: Infinity, depth: 6, compact: true});
+
+/** Refuses a promise, which would pass every check. @param {unknown} result @param {string} name of the function that returned it */
+function atOnce(result, name) {
+  if (!isPromise(result)) return result;
+  result.then(undefined, () => {});
+  throw new AdapterError(`${name} has to return at once, so it cannot be async or return a promise`);
+}
+
 /** What `env.nodes` returns. It takes the place of an OpenStore. */
 class Network {
   clock = 0;
   seed = 0;
+  hasSyncs = false;
   /** @type {EventQueue<Event>} */
   queue = new EventQueue();
   /** @type {NodeState} the one whose code is running, or ran last */
@@ -46,6 +58,14 @@ class Network {
   #traces = false;
   #marks = false;
   #sends = 0;
+  #notes = 0;
+  /** @type {unknown[]} */
+  #states;
+  #invariant;
+  /** Whether inspections call the verb `invariant`. */
+  #checks = false;
+  /** @type {{tick: number, ways: number, outcomes: {result?: unknown, error?: unknown}[]} | undefined} such calls that are under way */
+  #asked;
   #depth = 0;
   #deepest = 0;
   #burst = {at: 0, sends: 0};
@@ -71,15 +91,19 @@ class Network {
   #told = Network.#nothingTold();
 
   static #nothingTold() {
-    return {at: [], ended: [], passed: [], hits: [], sends: [], receipts: [], failure: undefined, storm: undefined};
+    return {at: [], ended: [], passed: [], hits: [], sends: [], receipts: [], notes: [], broken: undefined, failure: undefined, storm: undefined};
   }
 
-  /** @param {number} count @param {(node: any) => any} start @param {object} [contract] */
-  constructor(count, start, contract) {
+  /** @param {number} count @param {(node: any) => any} start @param {{invariant?: Function}} [declared] */
+  constructor(count, start, declared) {
+    const {invariant, ...contract} = declared ?? {};
     if (!Number.isInteger(count) || count < 2 || count > NODES_MAX || typeof start !== 'function') {
       throw new TypeError(`nodes needs a number from 2 to ${NODES_MAX}, and a function that starts one node and returns its table`);
     }
+    if (invariant && typeof invariant !== 'function') throw new TypeError("the network's invariant has to be a function of the nodes' states");
     this.start = start;
+    this.#invariant = invariant;
+    this.#states = Array.from({length: count}, () => null);
     this.declared = contract;
     this.nodes = Array.from({length: count}, (_, id) => new NodeState(this, id, count));
     this.current = this.nodes[0];
@@ -96,6 +120,7 @@ class Network {
     await this.#simulate(async () => {
       for (const node of this.nodes) await this.#start(node);
     });
+    if (this.#invariant && !this.nodes[0].life.state) throw new TypeError("the network's invariant needs the function state in the table of each node");
     const {table, encoder, contract} = this.nodes[0].store;
     return Object.assign(this, {table, encoder, contract});
   }
@@ -121,7 +146,7 @@ class Network {
     const told = this.#told;
     this.#told = Network.#nothingTold();
     if (this.#lost) return {outcome: 'info', text: this.#lost};
-    return {api: {...told, now: [this.#tick, this.clock], timers: this.#timers, depth: this.#deepest}};
+    return {api: {...told, now: [this.#tick, this.clock], timers: this.#timers, depth: this.#deepest, syncs: this.hasSyncs}};
   }
 
   async close() {
@@ -181,7 +206,7 @@ class Network {
   }
 
   #isOver() {
-    return this.#told.failure !== undefined || this.#told.storm !== undefined || this.#lost !== '';
+    return this.#told.failure !== undefined || this.#told.storm !== undefined || this.#told.broken !== undefined || this.#lost !== '';
   }
 
   /** Ends the run with an error of the current node. @param {unknown} error @param {string} [kind] */
@@ -205,7 +230,13 @@ class Network {
       case 'crash':
         return this.#crash(node, b);
       case 'start':
-        return this.#start(node).catch((error) => this.fail(error));
+        return this.#start(node, b).catch((error) => this.fail(error));
+      case 'disk':
+        node.syncMs = b;
+        return undefined;
+      case 'check':
+        this.#checks = true;
+        return undefined;
       case 'pause':
         node.isPaused = true;
         return undefined;
@@ -232,8 +263,7 @@ class Network {
     do {
       // As `settle`, without a further promise for each event.
       for (let wait = /** @type {unknown} */ (idle.afterPromises()); wait; wait = this.#nextWait()) await wait;
-      this.#endEvent();
-    } while (!this.#runPlainEvents(end));
+    } while (!this.#endEvent() || !this.#runPlainEvents(end));
   }
 
   /** Returns true at the end of the step, and false within an event that has left something to wait for. @param {number} end */
@@ -244,17 +274,81 @@ class Network {
       const event = this.queue.takeDue(end);
       this.clock = Math.max(this.clock, event ? event.due : end);
       if (!event) break;
-      if (this.#runEvent(event) && idle.takeWork()) return false;
-      this.#endEvent();
+      if (this.#runEvent(event) && (idle.takeWork() || !this.#endEvent())) return false;
     }
     until.what = '';
     return true;
   }
 
+  /** Returns false if it has to be called again once the node is idle. */
   #endEvent() {
+    if (this.#asked) return this.#checkAnswers(this.#asked);
     this.#depth = 0;
     if (this.#finished.length > 0) this.#endFinished();
     if (++this.#events % EVENTS_PER_CLOCK_READ === 0 && real.now() > this.#deadline && !this.#isOver()) this.#giveUp();
+    return this.#inspect(this.current);
+  }
+
+  /** @param {NodeState} node @param {string} kind */
+  note(node, kind, text = '') {
+    if (this.#traces && ++this.#notes <= SENDS_TRACED) this.#told.notes.push([this.#tick, this.clock, node.id, kind, text]);
+  }
+
+  /** Returns false if the verb `invariant` has left something to wait for. @param {NodeState} node */
+  #inspect(node) {
+    const {life} = node;
+    if (!life.isAlive || this.#isOver()) return true;
+    try {
+      if (life.state) this.#takeState(node, atOnce(life.state(), 'state'));
+    } catch (error) {
+      if (error instanceof AdapterError && !this.table) throw error;  // at a first start, so the test does not begin
+      this.fail(error);
+    }
+    return !this.#checks || this.#open.size > 0 || this.#isOver() || this.#ask(node.store.table);
+  }
+
+  /** @param {NodeState} node @param {unknown} state */
+  #takeState(node, state) {
+    const text = this.#traces ? textOf(state) : undefined;
+    if (text !== node.life.stateText) this.note(node, 'state', (node.life.stateText = text));
+    if (!this.#invariant) return;
+    const before = this.#states.slice();
+    this.#states[node.id] = deepCopy(state) ?? null;
+    this.#checkResult(atOnce(this.#invariant(this.#states.slice(), before), "the network's invariant"));
+  }
+
+  /** @param {unknown} result of an invariant */
+  #checkResult(result) {
+    if (result === false || (result && typeof result === 'string')) this.#told.broken = [this.current.id, result || ''];
+  }
+
+  /** Calls the verb `invariant`. It opens no connection, since that would disturb a client's session. @param {any} table */
+  #ask(table) {
+    const ways = typeof table.invariant === 'function' ? [table.invariant] : Object.values(table.invariant ?? {});
+    const {outcomes} = (this.#asked = {tick: this.#tick, ways: ways.length, outcomes: /** @type {object[]} */ ([])});
+    idle.takeWork();
+    for (const way of ways) {
+      try {
+        const result = way.call(table);
+        if (isPromise(result)) result.then((value) => outcomes.push({result: value}), (error) => outcomes.push({error}));
+        else outcomes.push({result});
+      } catch (error) {
+        outcomes.push({error});
+      }
+    }
+    return !idle.takeWork() && this.#checkAnswers(this.#asked);
+  }
+
+  /** @param {{tick: number, ways: number, outcomes: {result?: unknown, error?: unknown}[]}} asked */
+  #checkAnswers({tick, ways, outcomes}) {
+    this.#asked = undefined;
+    this.#checks = tick === this.#tick && outcomes.length === ways;  // each send takes a tick
+    for (const outcome of outcomes) {
+      if (tick !== this.#tick || this.#isOver()) break;
+      if ('result' in outcome) this.#checkResult(outcome.result);
+      else if (problemOf(outcome.error)[0] === 'threw') this.fail(outcome.error);
+    }
+    return true;
   }
 
   /** Returns whether the node's code was called. @param {Event} event */
@@ -284,7 +378,7 @@ class Network {
     const link = this.links[from.id][to];
     if (!link) throw new TypeError(`send needs the id of a node, from 0 to ${this.nodes.length - 1}, not ${inspect(to)}`);
     const {rule} = link, sent = ++this.#tick, depth = this.#depth + 1, isTraced = this.#traces && ++this.#sends <= SENDS_TRACED;
-    if (isTraced) this.#told.sends.push([sent, this.clock, from.id, to, rule?.fault ?? 0, inspect(message, {breakLength: Infinity, depth: 6, compact: true})]);
+    if (isTraced) this.#told.sends.push([sent, this.clock, from.id, to, rule?.fault ?? 0, textOf(message)]);
     const post = (/** @type {number} */ due) => this.#post({due, order: 0, node: this.nodes[to], link, from: from.id,
                                                             message: deepCopy(message), connection: link.known, depth, sent: isTraced ? sent : 0});
     const usual = Math.max(this.clock + 1, link.floor), late = this.clock + 1 + (rule?.ms ?? 0);
@@ -365,14 +459,18 @@ class Network {
   }
 
   /** @param {NodeState} node */
-  async #start(node) {
-    const given = node.revive(), events = this.queue.size;
+  async #start(node, isSynced = false) {
+    const given = node.revive(isSynced), events = this.queue.size;
     this.#enter(node);
     const started = this.start(given);
     const table = isPromise(started) ? await this.#awaitStart(started, events) : started;
     if (Object(table) !== table) throw new TypeError('the function that starts a node has to return its table, such as {put, get}');
-    node.store = new OpenStore({...table, contract: {...table.contract, ...this.declared}}, async () => table, '', this.#tokens);
-    await this.#settle();
+    if (table.state !== undefined && typeof table.state !== 'function') throw new TypeError('state has to be a function');
+    if (table.contract?.invariant) throw new TypeError("the network's invariant belongs in the third argument of nodes");
+    node.life.state = table.state?.bind(table);
+    node.store = new OpenStore({...table, state: undefined, contract: {...table.contract, ...this.declared}}, async () => table, '', this.#tokens);
+    do await this.#settle();
+    while (!this.#endEvent());
     this.#resume(node);
   }
 
@@ -400,6 +498,7 @@ class Network {
   /** @param {NodeState} node @param {boolean} keepsMessages */
   async #crash(node, keepsMessages) {
     node.die();
+    this.#states[node.id] = null;
     node.isPaused = false;
     node.keepsMessages = keepsMessages;
     node.inbox = node.inbox.filter((event) => keepsMessages && event.link);

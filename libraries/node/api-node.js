@@ -6,14 +6,22 @@ const {EPOCH_MS} = require('./api-runtime.js');
 const {AdapterError} = require('./api-values.js');
 
 /** @typedef {import('./api-network.js').Network} Network */
-/** @typedef {{isAlive: boolean, onMessage?: Function, onConnect?: Function}} Life from a start of a node to its crash */
+/**
+ * @typedef {object} Life from a start of a node to its crash
+ * @property {boolean} isAlive
+ * @property {Function} [onMessage]
+ * @property {Function} [onConnect]
+ * @property {() => unknown} [state]
+ * @property {string} [stateText] the last one that was traced
+ * @property {number} [syncDue] of its last sync
+ */
 /**
  * @typedef {object} Event
  * @property {number} due
  * @property {number} order of its scheduling
  * @property {NodeState} node
  * @property {boolean} [isCancelled]
- * @property {Life} [life] of a timer or a connection, which ends with it
+ * @property {Life} [life] of a timer, a sync or a connection, which ends with it
  * @property {() => unknown} [fire]
  * @property {number} [period] of a timer that repeats
  * @property {import('./api-network.js').OpenCall} [open] of a call
@@ -32,7 +40,7 @@ const RealDate = Date;
 /** Instances of classes keep their prototypes, but not their private fields. @param {any} value @returns {any} */
 function deepCopy(value, nesting = 0) {
   if (typeof value !== 'object' || value === null) return value;
-  if (++nesting > NESTING_MAX) throw new AdapterError('messages and kept have to be plain data, without cycles');
+  if (++nesting > NESTING_MAX) throw new AdapterError('messages, kept and states have to be plain data, without cycles');
   if (Array.isArray(value)) return value.map((item) => deepCopy(item, nesting));
   const prototype = Object.getPrototypeOf(value);
   if (prototype !== Object.prototype) {
@@ -66,7 +74,10 @@ class NodeState {
   isPaused = false;
   keepsMessages = false;
   skew = 0;
+  syncMs = 1;
   #kept = {};
+  #copies = 0;
+  #durable = {number: 0, kept: {}};
   #drawn = {at: 0, count: 0};
   #drawnByCrypto = {at: 0, count: 0};  // apart, so that a library's ids do not shift `random`
 
@@ -77,8 +88,9 @@ class NodeState {
     this.peers = Array.from({length: count}, (_, other) => other).filter((other) => other !== id);
   }
 
-  /** Begins a life, and returns what the user's code gets. @returns {import('./api').Node<any, any>} */
-  revive() {
+  /** Begins a life, and returns what the user's code gets. @param {boolean} isSynced @returns {import('./api').Node<any, any>} */
+  revive(isSynced) {
+    if (isSynced) this.#kept = deepCopy(this.#durable.kept);
     const life = (this.life = /** @type {Life} */ ({isAlive: true})), {network} = this;
     const after = (/** @type {number} */ ms, /** @type {() => unknown} */ fire) => this.timer(life, ms, fire, false);
     const {now, monotonic, random} = (this.world = {
@@ -96,7 +108,33 @@ class NodeState {
       onConnect: (handler) => void (life.onConnect = handler),
       every: (ms, fire) => this.timer(life, ms, fire, true),
       sleep: (ms) => new Promise((resolve) => after(ms, () => resolve())),
+      sync: (/** @type {any} */ done = undefined) => /** @type {any} */ (done === undefined ? new Promise((end) => this.#sync(life, end)) : this.#sync(life, done)),
+      syncNow: () => void (life.isAlive && this.#makeDurable(this.#copyKept())),
     };
+  }
+
+  #copyKept() {
+    this.network.hasSyncs = true;
+    return {number: ++this.#copies, kept: deepCopy(this.#kept)};
+  }
+
+  /** @param {{number: number, kept: {}}} copy */
+  #makeDurable(copy) {
+    if (copy.number > this.#durable.number) this.#durable = copy;
+    this.network.note(this, 'synced');
+  }
+
+  /** @param {Life} life @param {Function} done */
+  #sync(life, done) {
+    if (typeof done !== 'function') throw new TypeError('sync takes a function, or nothing');
+    if (!life.isAlive) return;
+    const {network} = this, copy = this.#copyKept();
+    network.note(this, 'sync');
+    life.syncDue = Math.max(life.syncDue ?? 0, network.clock + this.syncMs);
+    network.queue.add({due: life.syncDue, order: 0, node: this, life, fire: () => {
+      this.#makeDurable(copy);
+      return done();
+    }});
   }
 
   /** What its code writes from now on is lost. */

@@ -55,6 +55,14 @@ export interface Contract {
   links?: 'datagram' | 'ordered' | 'at-least-once' | 'reliable' | 'fifo' | 'tcp';
   /** False: `nodes` cannot recover from a crash. */
   restarts?: boolean;
+  /** A crash of one of `nodes` undoes all changes of its `kept` since its last finished sync. */
+  kept_needs_sync?: boolean;
+  /** How many `nodes` may stay down or cut off while the others serve. */
+  tolerates?: number;
+  /** The ways of `maintain` that get the id of a node. */
+  takes_node?: readonly string[];
+  /** Likewise. After such a call, that node need not serve. */
+  removes_node?: readonly string[];
   /** How far the wall clock of one of `nodes` may be off. By default 1000. */
   skew_ms?: number;
   /** How long `nodes` need to replace a leader. By default it is measured. */
@@ -214,6 +222,11 @@ export interface Node<Message = any, Kept = any> {
   readonly peers: number[];
   /** Plain data that survives a restart. It is an empty object at first. */
   readonly kept: Kept;
+  /** Starts to make `kept` durable, as it is now. Syncs end in order. See `Contract.kept_needs_sync`. */
+  sync(): Promise<void>;
+  sync(done: () => unknown): void;
+  /** Makes `kept` durable at once. */
+  syncNow(): void;
   /** Sends a copy of `message`. */
   send(to: number, message: Message): void;
   onMessage(handler: (from: number, message: Message) => unknown): void;
@@ -231,10 +244,25 @@ export interface Node<Message = any, Kept = any> {
   random(): number;
 }
 
+/** The table of one node. */
+export interface NodeVerbs<State = any> extends Omit<Verbs<any, any>, 'maintain' | 'connect'> {
+  /** A little plain data, such as the node's role and term. It changes nothing, and is not async. */
+  state?(): State;
+  /** Only the ways in `takes_node` and `removes_node` get an id. */
+  maintain?: Ways<(node: number) => unknown>;
+  connect?(client: string, token?: any): Soon<Omit<NodeVerbs, 'state'>>;
+}
+
+export interface NetworkContract<State = any> extends Contract {
+  /** Called after every event. A node that is down has null. Fails by throwing, or by returning false or a text. */
+  invariant?(states: (State | null)[], before: (State | null)[]): boolean | string | null | void;
+}
+
 /** What a store is made from. A store that is reopened gets the same again. */
 export interface Environment {
   /** Nodes on a simulated network, to be returned in place of a table. `start` is called again after each crash. */
-  nodes<Message = any, Kept = any>(count: number, start: (node: Node<Message, Kept>) => Soon<Verbs<any, any>>, contract?: Contract): Verbs;
+  nodes<Message = any, Kept = any, State = any>(
+    count: number, start: (node: Node<Message, Kept>) => Soon<NodeVerbs<State>>, contract?: NetworkContract<State>): Verbs;
   /** This run's choice for an option of the store. The first one is its default. */
   draw<T>(name: string, choices: readonly T[]): T;
   /** An empty directory for this run. */

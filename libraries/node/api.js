@@ -175,7 +175,7 @@ class ApiAdapter {
       throw new TypeError('nodes cannot be combined with folder, simulate or clock: the network has its own crashes and virtual time');
     }
     const {table} = await network.startNodes(run);
-    return Object.assign(network, {offer: {...offerOf(table), network: {nodes: network.nodes.length}}});
+    return Object.assign(network, {offer: {...offerOf(table), network: {nodes: network.nodes.length}, checks_events: true}});
   }
 
   /** Returns the fields of a warning if that fails: the next run has another store. @param {OpenStore | Network} [store] */

@@ -17,8 +17,8 @@ NODES = range(3)
 Step = list[Any]
 
 
-def call(home: int, client: str, method: str, *args: str, tries: int = 1) -> Step:
-    return ["call", home, tries, [client, method, {"put": "-", "get": "v", "reconnect": "b"}[method], list(args)]]
+def call(home: int, client: str, method: str, *args: object, tries: int = 1) -> Step:
+    return ["call", home, tries, [client, method, {"get": "v", "reconnect": "b"}.get(method, "-"), list(args)]]
 
 
 def run(ms: int, until: str = "", a: int = 0, b: int = 0) -> Step:
@@ -53,6 +53,17 @@ def drawn_steps(seed: int) -> list[Step]:
     return [*steps, run(600)]
 
 
+def with_disks(seed: int) -> list[Step]:
+    """For GOSSIP_DISK: syncs of several lengths overlap the other steps."""
+    draws, steps = random.Random(seed), [["check", 0]]
+    for step in drawn_steps(seed):
+        node = draws.choice(NODES)
+        if draws.random() < 0.4:
+            steps += [["disk", node, draws.choice([1, 4, 60])], call(node, "DEF"[node], "maintain.poke", draws.choice(NODES))]
+        steps.append([*step, draws.random() < 0.8] if step[0] == "start" else step)
+    return steps
+
+
 def neutral(told: dict[str, Any]) -> dict[str, Any]:
     """Without the texts of messages and errors, which each language prints in its own way."""
     ended = [[*one[:5], *(problem[:2] if problem[0] != "threw" else problem[:1] for problem in one[5:])] for one in told.get("ended") or []]
@@ -60,7 +71,8 @@ def neutral(told: dict[str, Any]) -> dict[str, Any]:
     ended = [[*one[:4], False] if one[5:] and one[5][0] == "skipped" else one for one in ended]
     same = {name: told.get(name) or [] for name in ("at", "hits", "now", "timers", "receipts", "passed")}
     return same | {"ended": ended, "depth": told["depth"], "storm": told.get("storm"), "failure": (told.get("failure") or [])[:2],
-                   "sends": [one[:5] for one in told.get("sends") or []]}
+                   "sends": [one[:5] for one in told.get("sends") or []], "syncs": bool(told.get("syncs")), "broken": told.get("broken"),
+                   "notes": [one if one[3] == "state" else one[:4] for one in told.get("notes") or []]}
 
 
 class Conformance(ProgramTest):
@@ -70,7 +82,7 @@ class Conformance(ProgramTest):
         super().setUp()
         self.needs(shutil.which("node"), "node")
 
-    def responses(self, program: Any, runs: list[list[list[Step]]], trace: bool = True) -> list[dict[str, Any]]:
+    def responses(self, program: Any, runs: list[list[list[Step]]], trace: bool = True, **variables: str) -> list[dict[str, Any]]:
         """Each run is a list of requests, and its seed is its place."""
         requests: list[dict[str, Any]] = [{"op": "hello", "protocol": 2}]
         for seed, parts in enumerate(runs):
@@ -78,7 +90,7 @@ class Conformance(ProgramTest):
             requests += [{"op": "reset", "run": f"r{seed}", "topics": ["t0"], "api": api}, *({"op": "network", "steps": one} for one in parts)]
         requests.append({"op": "shutdown"})
         env = self.env | {"PYTHONPATH": str(SOURCE / "libraries/python"), "PYTHONPYCACHEPREFIX": str(self.folder),
-                          "CAUSALCHECK_FOLDER": str(self.folder)}
+                          "CAUSALCHECK_FOLDER": str(self.folder), **variables}
         told = []
         with subprocess.Popen(program, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=env) as adapter:
             for number, request in enumerate(requests, 1):
@@ -111,6 +123,19 @@ class Conformance(ProgramTest):
         self.assertEqual([(one[0], *one[3:]) for one in told["ended"]], [(1, 1, None, ["rejected", "n1 is down"]), (0, 2, None)])
         self.assertEqual([(number, node) for number, _, node in told["passed"]], [(0, 1), (1, 1), (0, 2)])
 
+    def test_a_crash_keeps_the_latest_copy_whose_sync_has_ended(self):
+        slow, now = (call(1, "B", "maintain.poke", n) for n in (2, 0))
+        cases = [([slow, run(9)], True, "0"), ([slow, run(10)], True, "3"), ([slow, run(10)], False, "103"),
+                 ([slow, run(5), now, run(5)], True, "4"), ([slow, run(1), ["disk", 1, 1], slow, run(8)], True, "0")]
+        runs = [[[["disk", 1, 10], *steps, ["crash", 1, False], ["start", 1, is_synced], run(20)]] for steps, is_synced, _ in cases]
+        self.assertEqual([told["notes"][-1][2:] for told in self.responses(self.reference, runs, GOSSIP_DISK="1")],
+                         [[1, "state", state] for _, _, state in cases])
+
+    def assert_same(self, expected: list[dict[str, Any]], got: list[dict[str, Any]]) -> None:
+        for number, (one, other) in enumerate(zip(map(neutral, expected), map(neutral, got), strict=True)):
+            for name, value in one.items():
+                self.assertEqual(value, other[name], f"{name} of request {number}")
+
     def agrees(self, program: list[str]) -> None:
         drawn = [drawn_steps(seed) for seed in range(60)]
         runs = [[steps[:40], steps[40:]] for steps in drawn]
@@ -118,12 +143,12 @@ class Conformance(ProgramTest):
         expected = self.responses(self.reference, runs)
         self.assertEqual([(told.get("storm") is None, "failure" in told) for told in expected[-2:]], [(False, False), (True, True)])
         got = self.responses(program, runs)
-        for number, (one, other) in enumerate(zip(expected, got, strict=True)):
-            for name, value in neutral(one).items():
-                self.assertEqual(value, neutral(other)[name], f"{name} of request {number}")
+        self.assert_same(expected, got)
         self.assertIn("v1", got[0]["sends"][0][5] + "".join(one[5] for told in got for one in told.get("sends") or []))
         untraced = self.responses(program, runs[:3], trace=False)
         self.assertEqual([neutral(one) for one in untraced], [neutral(one) | {"sends": [], "receipts": []} for one in expected[:6]])
+        runs = [[steps[:60], steps[60:]] for steps in map(with_disks, range(15))]
+        self.assert_same(*(self.responses(one, runs, GOSSIP_DISK="1") for one in (self.reference, program)))
 
     def test_cpp(self):
         self.agrees([os.environ["GOSSIP"]])

@@ -3,11 +3,16 @@
 
 const {serve, Rejected} = require('../../libraries/node/api');
 
+const HAS_DISK = process.env.GOSSIP_DISK === '1';
+
 serve((env) => env.nodes(3, (node) => {
   const {kept} = node, waiting = new Map();
   const sendToPeers = (kind, number, text) => node.peers.forEach((peer) => node.send(peer, {kind, number, text}));
   kept.starts = (kept.starts ?? 0) + 1;
   kept.log ??= [];
+  kept.counter ??= 0;
+  const save = () => HAS_DISK && node.syncNow();
+  save();
   let cancel = node.after(30, () => sendToPeers('late', kept.starts, ''));
   node.every(17, () => {
     const top = Math.floor(node.random() * 16);  // the highest four bits
@@ -18,6 +23,7 @@ serve((env) => env.nodes(3, (node) => {
     if (kind === 'write') {
       node.send(from, {kind: 'ack', number, text: ''});
       kept.log.push(text);
+      save();
     } else if (kind === 'ack') {
       waiting.get(number)?.();
       waiting.delete(number);
@@ -36,10 +42,17 @@ serve((env) => env.nodes(3, (node) => {
     const number = 100 * kept.starts + kept.log.length;
     sendToPeers('write', number, value);
     kept.log.push(value);
+    save();
     return new Promise((resolve) => waiting.set(number, resolve));
   };
   const get = () => kept.log.join(',');
+  const poke = (n) => {
+    kept.counter += n + 1;
+    node.sync(() => void (kept.counter += 100));
+    if (n === 0) node.syncNow();
+  };
+  const maintain = HAS_DISK ? {poke} : undefined;
   // A session token is the ids of the nodes that the client has been at.
-  const connect = (client, token = '') => ({put, get: (key) => (key === 'token' ? token : get()), close: () => token + node.id});
-  return {put, get, connect};
-}, {consistency: 'eventual'}), {disposable: true});
+  const connect = (client, token = '') => ({put, maintain, get: (key) => (key === 'token' ? token : get()), close: () => token + node.id});
+  return {put, get, maintain, connect, state: HAS_DISK ? () => kept.counter : undefined};
+}, {consistency: 'eventual', ...(HAS_DISK && {kept_needs_sync: true, takes_node: ['poke'], invariant: () => true})}), {disposable: true});

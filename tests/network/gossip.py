@@ -1,14 +1,20 @@
 """The nodes of the conformance test. Each language has the same ones: they use all that a node gets, and promise nothing."""
 
 import asyncio
+import os
 
 from causalcheck.api import Rejected, serve
+
+HAS_DISK = os.environ.get("GOSSIP_DISK") == "1"
 
 
 def start(node):
     kept, waiting = node.kept, {}
     kept["starts"] = kept.get("starts", 0) + 1
     log = kept.setdefault("log", [])
+    kept.setdefault("counter", 0)
+    save = node.sync_now if HAS_DISK else lambda: None
+    save()
 
     def send_to_peers(kind, number, text=""):
         for peer in node.peers:
@@ -30,6 +36,7 @@ def start(node):
         if kind == "write":
             node.send(sender, ("ack", number, ""))
             log.append(text)
+            save()
         elif kind == "ack" and number in waiting:
             waiting.pop(number).set_result(None)
         elif kind == "tick" and number % 2 == 0:
@@ -49,17 +56,27 @@ def start(node):
         number = 100 * kept["starts"] + len(log)
         send_to_peers("write", number, value)
         log.append(value)
+        save()
         waiting[number] = asyncio.Future()
         await waiting[number]
 
     def get(key):
         return ",".join(log)
 
+    def poke(n):
+        kept["counter"] += n + 1
+        node.sync(lambda: kept.update(counter=kept["counter"] + 100))
+        if n == 0:
+            node.sync_now()
+
+    maintain = {"poke": poke} if HAS_DISK else None
+
     def connect(client, token=""):
         """A session token is the ids of the nodes that the client has been at."""
-        return {"put": put, "get": lambda key: token if key == "token" else get(key), "close": lambda: f"{token}{node.id}"}
+        return {"put": put, "maintain": maintain, "get": lambda key: token if key == "token" else get(key), "close": lambda: f"{token}{node.id}"}
 
-    return {"put": put, "get": get, "connect": connect}
+    return {"put": put, "get": get, "maintain": maintain, "connect": connect, "state": (lambda: kept["counter"]) if HAS_DISK else None}
 
 
-serve(lambda env: env.nodes(3, start, consistency="eventual"), disposable=True)
+of_disk = {"kept_needs_sync": True, "takes_node": ["poke"], "invariant": lambda states, before: True} if HAS_DISK else {}
+serve(lambda env: env.nodes(3, start, consistency="eventual", **of_disk), disposable=True)

@@ -30,6 +30,7 @@ if TYPE_CHECKING:
 
 _TIMER_MS_MAX = 2**31
 _MASK = 0xFFFFFFFF
+_Copy = tuple[int, dict[Any, Any]]  # of `kept`, with its number
 
 
 def errors_of_nodes() -> tuple[type[BaseException], ...]:
@@ -85,6 +86,20 @@ class Life:
         self.store: NodeStore | None = None
         self.on_message: Callable[..., object] | None = None
         self.on_connect: Callable[..., object] | None = None
+        self.state: Callable[[], object] | None = None
+        self.state_text: str | None = None  # the last one that was traced
+        self.sync_due = 0  # of its last sync
+
+    def sync(self, done: Callable[[], object]) -> None:
+        def end() -> object:
+            self.host.make_durable(copy)
+            return done()
+
+        if self.is_alive:
+            copy = self.host.copy_kept()
+            self.network.note(self.host, "sync")
+            self.sync_due = max(self.sync_due, self.network.clock + self.host.sync_ms)
+            self.network.schedule(self, self.sync_due, end)
 
     def timer(self, ms: float, fire: Callable[[], object], repeats: bool) -> Callable[[], None]:
         """Returns what cancels it."""
@@ -113,13 +128,17 @@ class Host:
         self.life = Life(self, {}, is_alive=False)
         self.inbox: list[tuple[int, int, Event]] = []
         self.is_paused = self.keeps_messages = False
-        self.skew = 0
+        self.skew = self.copies = 0
+        self.sync_ms: int = 1
+        self.durable: _Copy = 0, {}
         self.drawn_at = self.draws = 0
         self.seeded: tuple[int, random.Random] | None = None  # a time, and the entropy of that time
 
-    def start(self) -> Table:
+    def start(self, is_synced: bool = False) -> Table:
         """Begins a life, and returns its table. Raises what the user's function raises."""
         network, nodes = self.network, self.network.nodes
+        if is_synced:
+            self.kept = copy_of(self.durable[1], "node.kept")
         life = self.life = Life(self, self.kept, is_alive=True)
         network.enter(life)
         table = nodes.start(Node(life, self.id, nodes.count))
@@ -132,9 +151,23 @@ class Host:
             table = starting.result()
         if type(table) is not dict:
             raise TypeError("the function that starts a node has to return its table, such as {'put': ..., 'get': ...}")
-        life.store = NodeStore({**table, "contract": {**(table.get("contract") or {}), **nodes.contract}}, life)
+        life.state = table.get("state")
+        if life.state is not None and not callable(life.state):
+            raise TypeError("state has to be a function")
+        life.store = NodeStore({**table, "state": None, "contract": {**(table.get("contract") or {}), **nodes.contract}}, life)
         life.loop.drain()
+        network.inspect(life)
         return life.store.table
+
+    def copy_kept(self) -> _Copy:
+        self.network.has_syncs = True
+        self.copies += 1
+        return self.copies, copy_of(self.kept, "node.kept")
+
+    def make_durable(self, copy: _Copy) -> None:
+        if copy[0] > self.durable[0]:
+            self.durable = copy
+        self.network.note(self, "synced")
 
     def die(self) -> None:
         """What its code writes from now on is lost."""

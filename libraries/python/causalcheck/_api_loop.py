@@ -23,7 +23,7 @@ _BLOCKED_NS_MAX = 100_000_000
 # A task that nobody waits for any more may end with these, such as the slower request of a quorum.
 _ERRORS_OF_REQUESTS = (TimeoutError, asyncio.TimeoutError, ConnectionError, Rejected)
 _CANCELLATIONS_MAX = 10  # a task may catch its cancellation
-_PLAIN = frozenset({type(None), bool, int, str, bytes, list, tuple, dict})
+PLAIN = frozenset({type(None), bool, int, str, bytes, list, tuple, dict})
 
 
 class NotSimulated(Exception):
@@ -120,7 +120,7 @@ class NodeLoop(VirtualLoop):
 
     def future_of(self, result: Any) -> asyncio.Future[Any] | None:
         """What to wait for, if the user's code has returned something that finishes later."""
-        if type(result) in _PLAIN:
+        if type(result) in PLAIN:
             return None
         if type(result) is types.CoroutineType:
             return self.create_task(result)

@@ -12,11 +12,11 @@ from collections.abc import Callable
 from heapq import heappop, heappush
 from typing import Any
 
-from . import _Caller, _Json
+from . import _Caller, _is_awaitable, _Json
 from ._api_copy import copy_of, text_of
-from ._api_errors import problem_of
+from ._api_errors import AdapterError, problem_of
 from ._api_host import Host, Life, drive, errors_of_nodes, globals_of
-from ._api_loop import NodeLoop
+from ._api_loop import PLAIN, NodeLoop
 from ._api_node import Nodes
 from ._api_store import SKIPPED, Table
 from ._world import active, real_monotonic
@@ -45,7 +45,7 @@ class _Message(Event):
 
 
 class _Timer(Event):
-    """Also the news of a connection. It ends with its life."""
+    """Also the news of a connection, and the end of a sync. It ends with its life."""
 
     def __init__(self, life: Life, fire: Callable[[], object], period: int = 0) -> None:
         self.host, self.life, self.fire, self.period = life.host, life, fire, period
@@ -74,7 +74,16 @@ class _Link:
 
 
 def _nothing_told() -> _Json:
-    return {"at": [], "ended": [], "passed": [], "hits": [], "sends": [], "receipts": []}
+    return {"at": [], "ended": [], "passed": [], "hits": [], "sends": [], "receipts": [], "notes": []}
+
+
+def _at_once(result: Any, name: str) -> Any:
+    """Refuses an awaitable, which would pass every check."""
+    if type(result) in PLAIN or not _is_awaitable(result):
+        return result
+    if asyncio.iscoroutine(result):
+        result.close()
+    raise AdapterError(f"{name} has to return at once, so it cannot be async or return an awaitable")
 
 
 class Network:
@@ -84,7 +93,7 @@ class Network:
         self.mark = mark
         self.nodes, self.caller, self.seed, self.traces = nodes, caller, seed, traces
         self.clock: int = 0
-        self.tick = self.scheduled = self.traced = self.calls_made = 0
+        self.tick = self.scheduled = self.traced = self.noted = self.calls_made = 0
         self.queue: list[tuple[int, int, Event]] = []
         self.hosts = [Host(self, number) for number in range(nodes.count)]
         self.links = [{to.id: _Link(sender.id, to) for to in self.hosts} for sender in self.hosts]
@@ -99,13 +108,20 @@ class Network:
         self.finished: list[tuple[int, _Call, object, _Problem]] = []  # in the current event
         self.moved: dict[str, tuple[int, int]] = {}  # by client: its node, and how often it has moved
         self.tokens: dict[str, object] = {}
+        self.states: list[object] = [None] * nodes.count
+        self.checks = False  # whether inspections call the verb `invariant`
+        self.has_syncs = self.has_begun = False
         self.told = _nothing_told()
-        self.verdict: _Json = {}  # a failure, a storm, or why control is lost; each ends the run
+        self.verdict: _Json = {}  # a failure, a broken invariant, a storm, or why control is lost; each ends the run
 
     def begin(self) -> Table:
         """Starts the nodes, and returns the table of node 0. Raises what they raise."""
         with globals_of(self):
-            return [host.start() for host in self.hosts][0]
+            tables = [host.start() for host in self.hosts]
+        if self.nodes.invariant and not self.hosts[0].life.state:
+            raise TypeError("the network's invariant needs the function state in the table of each node")
+        self.has_begun = True
+        return tables[0]
 
     def perform(self, steps: list[list[Any]], deadline_ms: float) -> _Json:
         """The fields of the response to these steps."""
@@ -122,7 +138,8 @@ class Network:
         told, self.told = self.told, _nothing_told()
         if "lost" in self.verdict:
             return {"outcome": "info", "text": self.verdict["lost"]}
-        return {"api": {**told, **self.verdict, "now": [self.tick, self.clock], "timers": [self.shortest, self.longest], "depth": self.deepest}}
+        return {"api": {**told, **self.verdict, "now": [self.tick, self.clock], "timers": [self.shortest, self.longest], "depth": self.deepest,
+                        "syncs": self.has_syncs}}
 
     def close(self) -> None:
         with globals_of(self):
@@ -146,6 +163,9 @@ class Network:
     def _add(self, due: int, event: Event) -> None:
         self.scheduled += 1
         heappush(self.queue, (due, self.scheduled, event))
+
+    def schedule(self, life: Life, due: int, fire: Callable[[], object]) -> None:
+        self._add(due, _Timer(life, fire))
 
     def set_timer(self, life: Life, ms: int, fire: Callable[[], object], repeats: bool) -> Event:
         if ms < self.shortest or not self.shortest:
@@ -259,6 +279,60 @@ class Network:
         self.depth = 0
         if self.finished:
             self._end_finished()
+        if life.state or self.checks:
+            self.inspect(life)
+
+    def note(self, host: Host, kind: str, text: str = "") -> None:
+        if self.traces and self.noted < _SENDS_TRACED:
+            self.noted += 1
+            self.told["notes"].append([self.tick, self.clock, host.id, kind, text])
+
+    def inspect(self, life: Life) -> None:
+        if not life.is_alive or self.verdict:
+            return
+        try:
+            if life.state:
+                self._take_state(life, _at_once(life.state(), "state"))
+        except errors_of_nodes() as error:
+            if isinstance(error, AdapterError) and not self.has_begun:
+                raise
+            self.fail(life.host, error)
+        if self.checks and not self.open and life.store:
+            ways = life.store.table.get("invariant") or {}
+            for way in ways.values() if isinstance(ways, dict) else [ways]:
+                if self.checks and not self.verdict:
+                    self._ask(life, way)
+
+    def _take_state(self, life: Life, state: object) -> None:
+        if self.traces and (text := text_of(state)) != life.state_text:
+            life.state_text = text
+            self.note(life.host, "state", text)
+        if invariant := self.nodes.invariant:
+            before = self.states[:]
+            self.states[life.host.id] = copy_of(state, "a state")
+            result = invariant(self.states[:], before)
+            if result is not None and result is not True:
+                self._check_result(life, _at_once(result, "the network's invariant"))
+
+    def _check_result(self, life: Life, result: object) -> None:
+        if result is False or (isinstance(result, str) and result):
+            self.verdict["broken"] = [life.host.id, result or ""]
+
+    def _ask(self, life: Life, way: Callable[[], object]) -> None:
+        """Calls a way of the verb `invariant`. It opens no connection, since that would disturb a client's session."""
+        async def answer() -> object:
+            return await life.store.settled(way()) if life.store else None
+
+        tick = self.tick
+        outcomes: list[tuple[object, BaseException | None]] = []
+        drive(answer(), lambda result, error: outcomes.append((result, error)))
+        life.loop.drain()
+        if not outcomes or tick != self.tick:  # each send takes a tick
+            self.checks = False
+        elif outcomes[0][1] is None:
+            self._check_result(life, outcomes[0][0])
+        elif problem_of(outcomes[0][1])[0] == "threw":
+            self.fail(life.host, outcomes[0][1])
 
     def _receive(self, life: Life, message: _Message) -> object:
         if message.connection != message.link.connection:
@@ -288,10 +362,16 @@ class Network:
         for link in self.links[a][b], self.links[b][a]:
             link.connection += 1
             life = self.hosts[link.sender].life
-            self._add(self.clock, _Timer(life, functools.partial(_learn_of, life, link, link.connection)))
+            self.schedule(life, self.clock, functools.partial(_learn_of, life, link, link.connection))
 
     def _skew(self, node: int, ms: int) -> None:
         self.hosts[node].skew = ms
+
+    def _disk(self, node: int, ms: int) -> None:
+        self.hosts[node].sync_ms = ms
+
+    def _check(self, _: int) -> None:
+        self.checks = True
 
     def _pause(self, node: int) -> None:
         self.hosts[node].is_paused = True
@@ -302,9 +382,9 @@ class Network:
             heappush(self.queue, (-1 if type(event) is _Call else due, order, event))
         host.is_paused, host.inbox = False, []
 
-    def _start(self, node: int) -> None:
+    def _start(self, node: int, is_synced: bool = False) -> None:
         try:
-            self.hosts[node].start()
+            self.hosts[node].start(is_synced)
         except errors_of_nodes() as error:
             self.fail(self.hosts[node], error)
         self._resume(node)
@@ -312,6 +392,7 @@ class Network:
     def _crash(self, node: int, keeps_messages: bool) -> None:
         host = self.hosts[node]
         host.die()
+        self.states[node] = None
         host.is_paused, host.keeps_messages = False, keeps_messages
         host.inbox = [entry for entry in host.inbox if keeps_messages and type(entry[2]) is _Message]
         for call in list(self.open.values()):
@@ -381,4 +462,5 @@ def _learn_of(life: Life, link: _Link, connection: int) -> object:
 
 _STEPS: dict[str, Callable[..., None]] = {
     "run": Network._run, "call": Network._call, "link": Network._link, "heal": Network._heal, "crash": Network._crash,
-    "start": Network._start, "pause": Network._pause, "resume": Network._resume, "skew": Network._skew, "connect": Network._connect}
+    "start": Network._start, "pause": Network._pause, "resume": Network._resume, "skew": Network._skew, "connect": Network._connect,
+    "disk": Network._disk, "check": Network._check}

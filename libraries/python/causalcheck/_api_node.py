@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, TypeVar
+from collections.abc import Awaitable, Callable
+from typing import TYPE_CHECKING, Any, TypeVar, overload
 
 if TYPE_CHECKING:
     from ._api_host import Life
 
+Invariant = Callable[[list[Any], list[Any]], object]
 _NODES_MAX = 16
 _OnMessage = TypeVar("_OnMessage", bound=Callable[[int, Any], object])
 _OnConnect = TypeVar("_OnConnect", bound=Callable[[int], object])
@@ -16,10 +17,11 @@ _OnConnect = TypeVar("_OnConnect", bound=Callable[[int], object])
 class Nodes:
     """What `env.nodes` returns."""
 
-    def __init__(self, count: int, start: Callable[[Node], object], contract: dict[str, object]) -> None:
+    def __init__(self, count: int, start: Callable[[Node], object], invariant: Invariant | None, contract: dict[str, object]) -> None:
         if not isinstance(count, int) or not 2 <= count <= _NODES_MAX or not callable(start):
             raise TypeError(f"nodes needs a number from 2 to {_NODES_MAX}, and a function that starts one node and returns its table")
         self.count, self.start, self.contract = count, start, contract
+        self.invariant = None if invariant is None else _checked("invariant", invariant)
 
 
 class Node:
@@ -41,6 +43,27 @@ class Node:
     def kept(self) -> dict[Any, Any]:
         """Data that survives a restart. It is empty at first."""
         return self._life.kept
+
+    @overload
+    def sync(self) -> Awaitable[None]: ...
+
+    @overload
+    def sync(self, done: Callable[[], object]) -> None: ...
+
+    def sync(self, done: Callable[[], object] | None = None) -> Awaitable[None] | None:
+        """Starts to make `kept` durable, as it is now, and then calls `done`. Without `done`, await the result. Syncs end in order."""
+        if done is not None:
+            self._life.sync(_checked("sync", done))
+            return None
+        future = self._life.loop.create_future()
+        self._life.sync(lambda: None if future.done() else future.set_result(None))
+        return future
+
+    def sync_now(self) -> None:
+        """Makes `kept` durable at once."""
+        life = self._life
+        if life.is_alive:
+            life.host.make_durable(life.host.copy_kept())
 
     def send(self, to: int, message: object) -> None:
         """Sends a copy of `message`."""

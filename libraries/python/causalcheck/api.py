@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 from . import Rejected, Undecodable, _Adapter, _Caller, _check_options, _is_async_function, _Json, _print_error, _served_as, _Session
 from ._api_errors import LANGUAGE_ERRORS, Outcomes, error_fields, facts_of, note_loop_error, note_thread_error, take_unhandled
 from ._api_model import OwnModel, has_map
-from ._api_node import Node, Nodes
+from ._api_node import Invariant, Node, Nodes
 from ._api_store import MISSING, Clock, OpenStore, Table, blocking, connect_arguments, function_of
 
 if TYPE_CHECKING:
@@ -69,12 +69,13 @@ class Environment:
         return cast("_T", gated(inner, **methods))
 
     @staticmethod
-    def nodes(count: int, start: Callable[[Node], object], /, **contract: object) -> Nodes:
+    def nodes(count: int, start: Callable[[Node], object], /, *, invariant: Invariant | None = None, **contract: object) -> Nodes:
         """Nodes on a simulated network, to be returned in place of a table. They need `disposable`.
 
-        `start` returns the table of one node, and is called again after each crash. See docs/reference/networks.md.
+        `start` returns the table of one node, and is called again after each crash. `invariant(states, before)` gets what the
+        `state` of each table returns, after every event; a node that is down has None. See docs/reference/networks.md.
         """
-        return Nodes(count, start, contract)
+        return Nodes(count, start, invariant, contract)
 
     @staticmethod
     def now() -> float:
@@ -193,7 +194,7 @@ class _ApiAdapter(_Adapter):
         return self.network.begin()
 
     def offer_of(self, store: OpenStore) -> _Json:
-        return {**_offer_of(store.table), **({"network": {"nodes": len(self.network.hosts)}} if self.network else {})}
+        return {**_offer_of(store.table), **({"network": {"nodes": len(self.network.hosts)}, "checks_events": True} if self.network else {})}
 
     def take_store(self, store: OpenStore) -> None:
         table = store.table
