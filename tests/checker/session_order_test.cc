@@ -106,7 +106,7 @@ struct TableRun {
   std::vector<Read> reads{};  // by their ends
 };
 
-/// The definitions of docs/reference/guarantees.md, taken literally.
+/// The definitions of docs/spec/tables.md, taken literally.
 class EverySource {
  public:
   EverySource(const TableRun& run, Guarantee id) : run_(run), id_(id) {}

@@ -8,7 +8,7 @@ target_compile_definitions(manual_test PRIVATE CAUSALCHECK_SOURCE_DIR="${PROJECT
 find_program(PYTHON_PROGRAM python3)
 find_program(NODE_PROGRAM node)
 if(PYTHON_PROGRAM AND NODE_PROGRAM)
-  set(any_language README docs/reference/older-adapters docs/reference/tables docs/reference/guarantees
+  set(any_language README docs/reference/older-adapters docs/reference/tables docs/reference/verb-groups
                    docs/guide/start docs/guide/table docs/guide/consistency docs/guide/failures docs/guide/races
                    docs/guide/networks docs/guide/crashes docs/guide/clusters docs/guide/ci docs/spec/table-protocol)
 else()
@@ -17,8 +17,8 @@ endif()
 # The program itself is what the sanitizers see elsewhere.
 if(NOT CAUSALCHECK_SANITIZE)
   foreach(page IN ITEMS docs/reference/stores docs/reference/install docs/spec/json
-                        docs/reference/unknown docs/reference/simulation docs/reference/campaigns
-                        docs/reference/failures docs/reference/sync-engines docs/results/examples
+                        docs/reference/unknown docs/reference/model-checking docs/reference/campaigns
+                        docs/reference/fuzz-failures docs/reference/sync-engines docs/results/examples
                         ${any_language} docs/guide/sync-engines)
     string(REGEX REPLACE "[-/]" "_" name ${page})
     set(wrapper "")

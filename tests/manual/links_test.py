@@ -11,8 +11,8 @@ SOURCES = ("adapters", "bench", "checker", "examples", "harness", "libraries", "
 TERMS = {
     "spec/exec-protocol.md": ("capabilities", "end of stderr", "response", "field"),
     "reference/faults.md": ("inject", "support"),
-    "reference/glossary.md": ("offset", "revision", "subscription", "final read"),
-    "reference/simulation.md": ("bounded model checking", "DPOR", "read and write set", "non-default random choice"),
+    "spec/terms.md": ("offset", "revision", "subscription", "final read"),
+    "reference/model-checking.md": ("bounded model checking", "DPOR", "read and write set", "non-default random choice"),
     "guide/races.md": ("deterministic simulation",),
     "reference/campaigns.md": ("checkpoint",),
     "reference/failures.md": ("reproduces", "reproducible", "budget"),
@@ -67,7 +67,7 @@ class Links(unittest.TestCase):
             self.assertEqual(broken_links(page), ["b.md", "a.md#b"])
 
     def test_links_lead_somewhere(self) -> None:
-        pages = [*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")]
+        pages = [*ROOT.glob("*.md"), *ROOT.glob("tests/*/README.md"), *ROOT.glob("docs/**/*.md")]
         self.assertGreater(len(pages), 20)
         self.assertEqual([f"{page.relative_to(ROOT)}: {link}" for page in pages for link in broken_links(page)], [])
 

@@ -15,7 +15,7 @@
 namespace causalcheck::reference {
 namespace {
 
-// docs/reference/tables.md, "Limits".
+// docs/spec/tables.md, "Limits".
 bool may_miss_in_map(const TableCase& table) {
   using enum ApiVerb;
   const bool expires =
@@ -120,7 +120,7 @@ void expect_agreement(TableFamily family) {
   EXPECT_LE(100 * missed, family.percent_missed_max * illegal);
 }
 
-// docs/reference/guarantees.md, "Definitions", has the limit for reads that fit several writes.
+// docs/spec/tables.md, "Stale reads", has the limit for reads that fit several writes.
 void expect_agreement_at(const char* level) {
   expect_agreement(
       {{TableKind::kReplicas, level}, is_legal_on_replicas, is_legal_without_ambiguous_links});

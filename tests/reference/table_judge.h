@@ -8,7 +8,7 @@
 
 #include "tests/reference/table_case.h"
 
-// The reference for checker/model. It follows docs/reference/tables.md and guarantees.md, and
+// The reference for checker/model. It follows docs/spec/tables.md and the list of verbs, and
 // searches all executions for one that gives the recorded results. It is usable up to about 20
 // calls.
 
