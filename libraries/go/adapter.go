@@ -218,9 +218,6 @@ func (a *adapter) reset(r *request) (_ object, err error) {
 	return object{"api": a.store.offer(), "text": a.warning}, nil
 }
 
-// markOutput tells CausalCheck whose output follows.
-func markOutput(mark string) { fmt.Fprintf(os.Stderr, "\x1ecausalcheck %s\n", mark) }
-
 func (a *adapter) endRun() {
 	a.written.Range(func(key, _ any) bool {
 		a.warn("removing a key", a.store.removeKey(key.(string)))

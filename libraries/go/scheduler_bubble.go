@@ -27,12 +27,13 @@ const (
 // The bubble's time moves only while the loop sleeps in advance. Between requests the loop waits on a channel from outside the bubble,
 // which does not count as idle.
 type bubble struct {
-	network *network
-	loops   chan func()
-	done    chan struct{} // after each of those
-	ended   chan error
-	label   string // in the state of each of its goroutines
-	isStuck bool
+	network     *network
+	loops       chan func()
+	done        chan struct{} // after each of those
+	ended       chan error
+	label       string // in the state of each of its goroutines
+	isStuck     bool
+	isAdvancing bool
 
 	// Made inside the bubble.
 	alarm *time.Timer
@@ -155,6 +156,7 @@ func (b *bubble) advance(to int64) {
 	default:
 	}
 	b.alarm.Reset(time.Until(time.UnixMilli(wallClockStart + to)))
+	b.isAdvancing = true
 	b.network.lock.Unlock()
 	select {
 	case <-b.alarm.C:
@@ -162,14 +164,17 @@ func (b *bubble) advance(to int64) {
 	}
 	synctest.Wait()
 	b.network.lock.Lock()
+	b.isAdvancing = false
 	b.readClock()
 	b.network.inspectAll()
 }
 
 func (b *bubble) readClock() { b.network.clock = time.Now().UnixMilli() - wallClockStart }
 
-func (b *bubble) notice(*life) {
-	b.readClock()
+func (b *bubble) notice(l *life) {
+	if b.readClock(); b.isAdvancing { // no event has marked the output
+		b.network.mark(l.node)
+	}
 	select {
 	case b.used <- struct{}{}:
 	default:

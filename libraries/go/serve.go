@@ -33,7 +33,7 @@ type request struct {
 	ID, Session                    uint64
 	Op, Run, Client, Topic, Folder string
 	Payload                        any
-	Delete, Burst                  bool
+	Delete, Burst, Stop            bool
 	Calls                          []call
 	Order                          []int
 	Steps                          any   // lists decode faster without reflection
@@ -79,6 +79,9 @@ func (s *server) answerAll(in io.Reader) error {
 			return nil
 		} else if err != nil {
 			return fmt.Errorf("causalcheck: malformed request: %w", err)
+		}
+		if r.Stop {
+			stopInDebugger()
 		}
 		if r.Session != 0 {
 			s.dispatch(r)

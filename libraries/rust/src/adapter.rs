@@ -1,10 +1,11 @@
 //! Opens and closes the store of each run, and describes it to the program.
 
 use crate::calls::Model;
+use crate::debugging::mark_output;
 use crate::env::fresh_name;
 use crate::error::{misuse, Result};
 use crate::json::{object, Value};
-use crate::network::{mark_output, Network};
+use crate::network::Network;
 use crate::panics::error_on_panic;
 use crate::store::{Opener, Store, Tokens};
 use crate::{lock, Env, Test};
@@ -145,7 +146,8 @@ impl<'a> Adapter<'a> {
     }
 
     fn offer(&self, store: &Store) -> Result<Value> {
-        let network = self.run.network.as_ref().map(|network| object! {"network": object! {"nodes": network.count()}});
+        let network = self.run.network.as_ref().map(|network| object! {"nodes": network.count()});
+        let network = network.map(|network| object! {"network": network, "checks_events": true});
         Ok(offer(store)?.merged(network.into()))
     }
 
@@ -187,6 +189,10 @@ fn offer(store: &Store) -> Result<Value> {
     let reference = table.open("reference", &[]).unwrap_or_default();
     if let Some(name) = table.operations.keys().find(|name| !reference.operations.contains_key(*name)) {
         return misuse(format!("the operation {name} has to be in the table's reference too"));
+    }
+    let listed = ["takes_node", "removes_node"].into_iter().flat_map(|field| store.contract[field].items());
+    if table.node_ways != listed.map(|way| way.text().into()).collect() {
+        return misuse("maintain_node belongs in exactly those ways that the contract lists in takes_node or removes_node");
     }
     Ok(object! {
         "verbs": table.verbs(), "contract": store.contract.clone(), "operations": Value::Object(table.operations.clone()),

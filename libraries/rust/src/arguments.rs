@@ -143,6 +143,7 @@ macro_rules! decoders {
 
 decoders! {
     [] i64 => |value| value.int(),
+    [] usize => |value| value.int() as usize,
     [] Duration => |value| Duration::from_millis(value.int() as u64),
     [T: Decode<'a>] Option<T> => |value| value.given().map(T::decode),
     [T: Decode<'a>] Vec<T> => |value| value.items().iter().map(T::decode).collect(),

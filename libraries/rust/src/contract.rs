@@ -106,5 +106,9 @@ impl Contract {
         skew "skew_ms": Duration,
         failover "failover_ms": Duration,
         endless_messages "endless_messages": bool,
+        kept_needs_sync "kept_needs_sync": bool,
+        tolerates "tolerates": usize,
+        takes_node "takes_node": &[&str],
+        removes_node "removes_node": &[&str],
     }
 }

@@ -24,6 +24,7 @@ mod calls;
 mod cargo;
 mod cascade;
 mod contract;
+mod debugging;
 mod env;
 mod error;
 mod json;

@@ -4,7 +4,7 @@ use crate::answer::Attempt;
 use crate::arguments::Input;
 use crate::error::{skipped, Pending, Result};
 use crate::{Nodes, Value, Watcher};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub type Method = Box<dyn Fn(&mut Input) -> Result<Reply> + Send + Sync>;
 pub type Stop = Box<dyn FnOnce() -> Result + Send>;
@@ -44,6 +44,8 @@ pub struct Methods {
     pub contract: Value,
     /// The kinds of the arguments of each operation.
     pub operations: BTreeMap<String, Value>,
+    /// The ways of `maintain` that take a node.
+    pub node_ways: BTreeSet<String>,
     pub is_shared: bool,
     /// With these, the rest is empty: each node has a table of its own.
     pub nodes: Option<Nodes>,
@@ -54,9 +56,13 @@ pub fn verb_of(name: &str) -> &str {
 }
 
 impl Methods {
-    pub fn add(&mut self, name: String, method: Method) {
+    pub fn add(&mut self, mut name: String, method: Method) {
         fn rank(name: &str) -> (&str, bool) {
             (verb_of(name), name.contains('.'))
+        }
+        if let Some(way) = name.strip_prefix("maintainNode") {
+            self.node_ways.insert(way.trim_start_matches('.').into());
+            name = format!("maintain{way}");
         }
         if self.functions.insert(name.clone(), method).is_none() {
             self.names.insert(self.names.partition_point(|other| rank(other) <= rank(&name)), name);

@@ -3,24 +3,19 @@
 use crate::answer::{Attempt, Outcome};
 use crate::arguments::Decode;
 use crate::calls::encoded;
-use crate::error::{Pending, Problem, Result};
+use crate::debugging::mark_output;
+use crate::error::{misuse, Pending, Problem, Result};
 use crate::json::{object, Value};
-use crate::node::{Nodes, Process};
+use crate::methods::verb_of;
+use crate::node::{AnyState, Nodes, Process};
 use crate::panics::{charge, error_on_panic};
 use crate::store::{Call, Opener, Store, Tokens};
 use crate::world::{Countdown, Counted, Event, Life, Mode, Position, Rule, World};
 use crate::{lock, Env};
 use std::collections::BTreeMap;
-use std::io::{self, Write};
 use std::mem;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
-
-/// Tells CausalCheck whose output follows.
-pub fn mark_output(mark: &str) {
-    drop(io::stdout().flush());
-    eprintln!("\x1ecausalcheck {mark}");
-}
 
 /// What runs one node, and outlasts its crashes.
 struct Host<'a> {
@@ -78,6 +73,16 @@ pub struct Network<'a> {
     passed: Vec<Value>,
     failure: Option<Value>,
     marks: bool,
+    inspection: Inspection,
+}
+
+#[derive(Default)]
+struct Inspection {
+    states: Vec<AnyState>,
+    /// By node: the latest one of its current life.
+    texts: BTreeMap<usize, String>,
+    calls_verb: bool,
+    broken: Option<Value>,
 }
 
 impl<'a> Network<'a> {
@@ -87,9 +92,29 @@ impl<'a> Network<'a> {
         let (hosts, calls, moved, tokens, at, ended) = Default::default();
         let (current, calls_made, passed, failure) = Default::default();
         let marks = run["marks"].is_true();
-        let mut network =
-            Self { nodes, open, env, world, hosts, current, calls_made, calls, moved, tokens, at, ended, passed, failure, marks };
-        (0..network.nodes.count).try_for_each(|id| error_on_panic(|| network.start(id)))?;
+        let inspection = Inspection { states: (0..nodes.count).map(|_| None).collect(), ..Inspection::default() };
+        let mut network = Self {
+            nodes,
+            open,
+            env,
+            world,
+            hosts,
+            current,
+            calls_made,
+            calls,
+            moved,
+            tokens,
+            at,
+            ended,
+            passed,
+            failure,
+            marks,
+            inspection,
+        };
+        (0..network.nodes.count).try_for_each(|id| error_on_panic(|| network.start(id, false)))?;
+        if !network.nodes.invariants.is_empty() && !network.hosts[0].process.has_state() {
+            return misuse("the invariant of a network needs the states of its nodes; call Node::state when a node starts");
+        }
         Ok(network)
     }
 
@@ -106,7 +131,7 @@ impl<'a> Network<'a> {
     /// Returns the `api` of the response.
     pub fn perform(&mut self, steps: &[Value]) -> Result<Value> {
         for step in steps {
-            if self.failure.is_some() || lock(&self.world).storm.is_some() {
+            if self.has_failed() || lock(&self.world).storm.is_some() {
                 break;
             }
             self.step(step)?;
@@ -115,7 +140,8 @@ impl<'a> Network<'a> {
         let fields =
             object! {"at": mem::take(&mut self.at), "ended": mem::take(&mut self.ended), "passed": mem::take(&mut self.passed)};
         let failure = self.failure.clone().map(|failure| object! {"failure": failure});
-        Ok(lock(&self.world).report().merged(fields).merged(failure.into()))
+        let broken = self.inspection.broken.clone().map(|broken| object! {"broken": broken});
+        Ok(lock(&self.world).report().merged(fields).merged(failure.into()).merged(broken.into()))
     }
 
     /// Comes before any code of a node.
@@ -127,10 +153,18 @@ impl<'a> Network<'a> {
         }
     }
 
+    fn has_failed(&self) -> bool {
+        self.failure.is_some() || self.inspection.broken.is_some()
+    }
+
     fn fail_on(&mut self, result: Result) {
-        if let (Err(error), None) = (result, &self.failure) {
-            self.failure = Some([self.current.into()].into_iter().chain(Problem::of(&error).into_items()).collect());
+        if let Err(error) = result {
+            self.fail(Problem::of(&error));
         }
+    }
+
+    fn fail(&mut self, problem: Problem) {
+        self.failure.get_or_insert([self.current.into()].into_iter().chain(problem.into_items()).collect());
     }
 
     fn step(&mut self, step: &Value) -> Result {
@@ -156,9 +190,11 @@ impl<'a> Network<'a> {
             "heal" => lock(&self.world).heal(a, b),
             "crash" => self.crash(a, step.at(2).is_true()),
             "start" => {
-                let started = error_on_panic(|| self.start(a));
+                let started = error_on_panic(|| self.start(a, step.at(2).is_true()));
                 self.fail_on(started);
             }
+            "disk" => lock(&self.world).sync_times[a] = number(2),
+            "check" => self.inspection.calls_verb = true,
             "pause" => self.hosts[a].is_paused = true,
             "resume" => self.resume(a),
             "skew" => lock(&self.world).skews[a] = number(2),
@@ -179,7 +215,7 @@ impl<'a> Network<'a> {
         };
         let end = lock(&self.world).clock + ms;
         lock(&self.world).countdown = counted.map(|counted| Countdown { counted, node: subject, left: count });
-        while self.failure.is_none() && awaited.map_or(true, |call| self.calls.contains_key(&call)) {
+        while !self.has_failed() && awaited.map_or(true, |call| self.calls.contains_key(&call)) {
             match self.next_event(end) {
                 Some((position, node, event)) => self.run_event(position, node, event),
                 None => break,
@@ -202,7 +238,7 @@ impl<'a> Network<'a> {
             Event::Message(_) => false,
             Event::Timer(alarm) => alarm.is_cancelled.load(Relaxed) || !alarm.life.is_alive(),
             Event::Call(number) => !self.calls.contains_key(number),
-            Event::Connection { life, .. } => !life.is_alive(),
+            Event::Connection { life, .. } | Event::Sync(life, _) => !life.is_alive(),
         };
         if is_cancelled {
             return;
@@ -216,6 +252,7 @@ impl<'a> Network<'a> {
             let handled = error_on_panic(|| self.deliver(node, event));
             self.fail_on(handled);
             self.end_finished();
+            self.inspect(node);
         } else if let Event::Call(number) = event {
             self.reject_as_down(number, node);
         }
@@ -235,6 +272,7 @@ impl<'a> Network<'a> {
                 }
                 lock(&alarm.fire)()
             }
+            Event::Sync(_, end) => end(),
             Event::Call(number) => {
                 self.make_call(number);
                 Ok(())
@@ -246,6 +284,61 @@ impl<'a> Network<'a> {
         }
     }
 
+    fn may_inspect(&self, node: usize) -> bool {
+        self.hosts[node].life.is_alive() && !self.has_failed() && lock(&self.world).storm.is_none()
+    }
+
+    fn inspect(&mut self, node: usize) {
+        if self.hosts[node].process.has_state() && self.may_inspect(node) {
+            let checked = error_on_panic(|| {
+                self.check_state(node);
+                Ok(())
+            });
+            self.fail_on(checked);
+        }
+        if self.inspection.calls_verb && self.calls.is_empty() {
+            for way in self.store_of(node).table().names.iter().filter(|name| verb_of(name) == "invariant") {
+                if self.inspection.calls_verb && self.may_inspect(node) {
+                    self.check_verb(node, way);
+                }
+            }
+        }
+    }
+
+    fn check_state(&mut self, node: usize) {
+        let Inspection { states, texts, broken, .. } = &mut self.inspection;
+        if let Some((state, text)) = self.hosts[node].process.read_state() {
+            if let Some(text) = text.filter(|text| texts.get(&node) != Some(text)) {
+                lock(&self.world).note(node, "state", &text);
+                texts.insert(node, text);
+            }
+            let previous = states[node].replace(state);
+            if let Err(error) = self.nodes.invariants.iter().try_for_each(|check| check(states, node, &previous)) {
+                *broken = Some(Value::List(vec![node.into(), error.to_string().into()]));
+            }
+        }
+    }
+
+    /// Calls the node's own table. A connection would take a session token early, and later hand back a stale one.
+    fn check_verb(&mut self, node: usize, way: &str) {
+        let attempt = Attempt { life: Arc::clone(&self.hosts[node].life), call: usize::MAX, tries_left: 1 };
+        let tick = lock(&self.world).tick;
+        let returned = error_on_panic(|| self.store_of(node).table().start(way, &[], Some(&attempt)));
+        let answers = mem::take(&mut lock(&self.world).finished);
+        let outcome = match returned {
+            Ok(reply) => Some(Outcome::Answered(reply)),
+            Err(error) if error.is::<Pending>() => {
+                answers.into_iter().find(|(to, _)| to.call == attempt.call).map(|(_, outcome)| outcome)
+            }
+            Err(error) => Some(Outcome::Failed(Problem::of(&error))),
+        };
+        match outcome.filter(|_| lock(&self.world).tick == tick) {
+            None => self.inspection.calls_verb = false,
+            Some(Outcome::Failed(problem)) if problem.status == "threw" => self.fail(problem),
+            Some(_) => {}
+        }
+    }
+
     fn connect(&self, node: usize, peer: usize) {
         let mut world = lock(&self.world);
         world.links[node][peer].connection += 1;
@@ -253,10 +346,10 @@ impl<'a> Network<'a> {
         world.schedule(0, node, Event::Connection { life: Arc::clone(&self.hosts[node].life), peer, number });
     }
 
-    fn start(&mut self, id: usize) -> Result {
+    fn start(&mut self, id: usize, is_synced: bool) -> Result {
         self.enter(id);
         let life = Life::new(&self.world, id);
-        let process = (self.nodes.revive)(Arc::clone(&life));
+        let process = (self.nodes.revive)(Arc::clone(&life), is_synced);
         match self.hosts.get_mut(id) {
             Some(host) => (host.life, host.process) = (life, process),
             None => self.hosts.push(Host { life, process, store: None, inbox: vec![], is_paused: false, keeps_messages: false }),
@@ -264,6 +357,7 @@ impl<'a> Network<'a> {
         let table = self.hosts[id].process.start()?;
         self.hosts[id].store = Some(Store::of(table.into(), self.open, self.env.clone(), Arc::clone(&self.tokens)));
         self.resume(id);
+        self.inspect(id);
         Ok(())
     }
 
@@ -280,6 +374,8 @@ impl<'a> Network<'a> {
         self.enter(id);
         let host = &mut self.hosts[id];
         host.process.die();
+        self.inspection.states[id] = None;
+        self.inspection.texts.remove(&id);
         (host.is_paused, host.keeps_messages) = (false, keeps_messages);
         host.inbox.retain(|(_, event)| keeps_messages && matches!(event, Event::Message(_)));
         for number in Vec::from_iter(self.calls.iter().filter(|(_, open)| open.node == id).map(|(number, _)| *number)) {

@@ -5,6 +5,7 @@ use crate::methods::Methods;
 use crate::panics::frame_at;
 use crate::world::{Alarm, Life, Payload};
 use crate::{lock, AnyTable, Env, Exclusive, Result, Table};
+use std::any::{type_name, Any};
 use std::fmt::{self, Debug};
 use std::mem;
 use std::ops::{Deref, DerefMut};
@@ -20,7 +21,36 @@ const MAX_TIMER_MS: u128 = 1 << 31;
 #[must_use]
 pub struct Nodes {
     pub(crate) count: usize,
-    pub(crate) revive: Box<dyn Fn(Arc<Life>) -> Box<dyn Process> + Send + Sync>,
+    pub(crate) revive: Box<Revive>,
+    pub(crate) invariants: Vec<Box<Invariant>>,
+}
+
+/// With true, the new life gets only what was synced.
+type Revive = dyn Fn(Arc<Life>, bool) -> Box<dyn Process> + Send + Sync;
+/// Gets all states, the node that has been inspected, and its state before.
+type Invariant = dyn Fn(&[AnyState], usize, &AnyState) -> Result + Send + Sync;
+pub type AnyState = Option<Box<dyn Any>>;
+
+impl Nodes {
+    /// Adds a rule that is checked after every event. It gets each [`Node::state`] after the event and before it, by the id of the
+    /// node. A node that is down has `None`. An error or a panic fails the test.
+    pub fn invariant<T: 'static, R: Handled>(
+        mut self,
+        check: impl Fn(&[Option<&T>], &[Option<&T>]) -> R + Send + Sync + 'static,
+    ) -> Self {
+        fn typed<T: 'static>(state: &AnyState) -> Option<&T> {
+            let own = state.as_ref()?.downcast_ref();
+            assert!(own.is_some(), "the invariant takes {}, but a node's state has another type", type_name::<T>());
+            own
+        }
+        self.invariants.push(Box::new(move |states, node, previous| {
+            let after = Vec::from_iter(states.iter().map(typed));
+            let mut before = after.clone();
+            before[node] = typed(previous);
+            check(&after, &before).into_result()
+        }));
+        self
+    }
 }
 
 impl AnyTable for Nodes {
@@ -74,14 +104,14 @@ impl Env {
             return misuse(format!("nodes needs a number from 2 to {MAX_NODES}, not {count}"));
         }
         let start: Arc<Start<S, M, K>> = Arc::new(move |node| start(node).map(Table::into_parts));
-        let saved = Vec::from_iter((0..count).map(|_| Arc::<Mutex<K>>::default()));
-        let revive = move |life: Arc<Life>| -> Box<dyn Process> {
-            let (saved, start) = (Arc::clone(&saved[life.id]), Arc::clone(&start));
-            let kept = RwLock::new(mem::take(&mut *lock(&saved)));
-            let (target, on_message, on_connect) = Default::default();
-            Box::new(Node(Arc::new(Parts { life, count, start, kept, saved, target, on_message, on_connect })))
+        let disks = Vec::from_iter((0..count).map(|_| Arc::<Mutex<Disk<K>>>::default()));
+        let revive = move |life: Arc<Life>, is_synced| -> Box<dyn Process> {
+            let (disk, start) = (Arc::clone(&disks[life.id]), Arc::clone(&start));
+            let kept = RwLock::new(if is_synced { lock(&disk).durable.clone() } else { mem::take(&mut lock(&disk).at_crash) });
+            let (target, on_message, on_connect, state) = Default::default();
+            Box::new(Node(Arc::new(Parts { life, count, start, kept, disk, target, on_message, on_connect, state })))
         };
-        Ok(Nodes { count, revive: Box::new(revive) })
+        Ok(Nodes { count, revive: Box::new(revive), invariants: vec![] })
     }
 }
 
@@ -123,17 +153,29 @@ impl Timer {
 
 type Start<S, M, K> = dyn Fn(Node<S, M, K>) -> Result<(Arc<Exclusive<S>>, Methods)> + Send + Sync;
 type Handler<S, A> = Mutex<Option<Arc<dyn Fn(&mut S, usize, A) -> Result + Send + Sync>>>;
+/// With true, it also returns the text of the state.
+type StateReader<S> = dyn Fn(&S, bool) -> (Box<dyn Any>, Option<String>) + Send + Sync;
+
+/// The copies of `kept` that outlast a life.
+#[derive(Default)]
+struct Disk<K> {
+    at_crash: K,
+    durable: K,
+    /// The number of the sync that made `durable`, from 1 on.
+    durable_sync: u64,
+    syncs: u64,
+}
 
 struct Parts<S, M, K> {
     life: Arc<Life>,
     count: usize,
     start: Arc<Start<S, M, K>>,
     kept: RwLock<K>,
-    /// The copy of `kept` that the next life gets.
-    saved: Arc<Mutex<K>>,
+    disk: Arc<Mutex<Disk<K>>>,
     target: Mutex<Option<Arc<Exclusive<S>>>>,
     on_message: Handler<S, M>,
     on_connect: Handler<S, ()>,
+    state: Mutex<Option<Box<StateReader<S>>>>,
 }
 
 /// One node, from a start to the next crash. Clones are the same node.
@@ -179,6 +221,39 @@ impl<S: Send + 'static, M: Clone + Debug + Send + 'static, K: Clone + Send + Syn
     #[track_caller]
     pub fn kept_mut(&mut self) -> impl DerefMut<Target = K> + '_ {
         borrowed(self.0.kept.try_write(), "drop the other guard of kept before kept_mut")
+    }
+
+    /// Starts to make `kept` durable, as it is now, and calls `done` when that is done. Syncs end in order.
+    /// See [`Contract::kept_needs_sync`](crate::Contract::kept_needs_sync).
+    #[track_caller]
+    pub fn sync<R: Handled>(&self, done: impl FnOnce(&mut S) -> R + Send + 'static) {
+        let (node, life, place) = (self.clone(), &self.0.life, Location::caller());
+        if life.is_alive() {
+            let copy = self.copy_for_sync();
+            let end = move || {
+                node.make_durable(copy);
+                located(node.with(done), "sync", place)
+            };
+            lock(&life.world).begin_sync(life, Box::new(end));
+        }
+    }
+
+    /// Makes `kept` durable at once, and takes no virtual time.
+    #[track_caller]
+    pub fn sync_now(&self) {
+        if self.0.life.is_alive() {
+            self.make_durable(self.copy_for_sync());
+        }
+    }
+
+    /// Sets the function that returns a little plain data, such as a role and a term. A failure prints each change of it,
+    /// and [`Nodes::invariant`] checks it.
+    pub fn state<T: Debug + 'static>(&self, read: impl Fn(&S) -> T + Send + Sync + 'static) {
+        *lock(&self.0.state) = Some(Box::new(move |target, is_traced| {
+            let state = read(target);
+            let text = is_traced.then(|| format!("{state:?}"));
+            (Box::new(state), text)
+        }));
     }
 
     /// The node may crash right after it. Its code then goes on, but has no effect any more.
@@ -244,6 +319,23 @@ impl<S: Send + 'static, M: Clone + Debug + Send + 'static, K: Clone + Send + Syn
         action(target.as_mut().expect(ADVICE))
     }
 
+    #[track_caller]
+    fn copy_for_sync(&self) -> (K, u64) {
+        let copy = borrowed(self.0.kept.try_read(), "drop the guard of kept_mut before a sync").clone();
+        lock(&self.0.life.world).has_syncs = true;
+        let mut disk = lock(&self.0.disk);
+        disk.syncs += 1;
+        (copy, disk.syncs)
+    }
+
+    fn make_durable(&self, (copy, sync): (K, u64)) {
+        let mut disk = lock(&self.0.disk);
+        if sync > disk.durable_sync {
+            (disk.durable, disk.durable_sync) = (copy, sync);
+        }
+        lock(&self.0.life.world).note(self.id(), "synced", "");
+    }
+
     fn timer(&self, time: Duration, repeats: bool, mut fire: impl FnMut(&mut S) -> Result + Send + 'static) -> Timer {
         let (node, life) = (self.clone(), &self.0.life);
         if !life.is_alive() {
@@ -286,6 +378,9 @@ pub trait Process {
     fn start(&self) -> Result<Methods>;
     fn receive(&self, from: usize, message: Box<dyn Payload>) -> Result;
     fn connect(&self, peer: usize) -> Result;
+    fn has_state(&self) -> bool;
+    /// Returns the state, and its text if that is traced.
+    fn read_state(&self) -> Option<(Box<dyn Any>, Option<String>)>;
     /// Copies `kept`, unless the node is dead already. What its code writes from now on is lost.
     fn die(&self);
     /// Drops the target and the handlers. They usually hold the node, which holds them.
@@ -307,14 +402,23 @@ impl<S: Send + 'static, M: Clone + Debug + Send + 'static, K: Clone + Send + Syn
         self.handle(&self.0.on_connect, peer, ())
     }
 
+    fn has_state(&self) -> bool {
+        lock(&self.0.state).is_some()
+    }
+
+    fn read_state(&self) -> Option<(Box<dyn Any>, Option<String>)> {
+        let is_traced = lock(&self.0.life.world).notes_to_trace > 0;
+        lock(&self.0.state).as_ref().map(|read| self.with(|target| read(target, is_traced)))
+    }
+
     fn die(&self) {
         if self.0.life.end() {
-            *lock(&self.0.saved) = self.kept().clone();
+            lock(&self.0.disk).at_crash = self.kept().clone();
         }
     }
 
     fn release(&self) {
-        let handlers = (lock(&self.0.on_message).take(), lock(&self.0.on_connect).take());
+        let handlers = (lock(&self.0.on_message).take(), lock(&self.0.on_connect).take(), lock(&self.0.state).take());
         let target = lock(&self.0.target).take();
         drop((handlers, target.and_then(|target| lock(&target.0).take())));
     }

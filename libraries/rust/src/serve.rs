@@ -2,6 +2,7 @@
 
 use crate::adapter::Adapter;
 use crate::calls::answer_calls;
+use crate::debugging::{flush_marked_output, stop_in_debugger};
 use crate::error::{facts_of, misuse, status_of, Rejected, Result};
 use crate::json::{object, Value};
 use crate::panics::{self, charge, error_on_panic, exit_on_panic, join, unwind_on_panic, Panic};
@@ -53,6 +54,9 @@ pub fn serve(test: &Test, open: Opener, requests: impl Read, responses: File) ->
 impl<'s, 'e> Server<'s, 'e> {
     fn take(&mut self, request: Value) {
         let id = request["id"].int();
+        if request["stop"].is_true() {
+            stop_in_debugger();
+        }
         if request["session"].int() == 0 {
             respond(self.responses, id, self.control(&request));
         } else if let Err(error) = self.dispatch(request) {
@@ -189,6 +193,7 @@ fn respond(responses: &Mutex<File>, id: i64, fields: Result<Value>) {
         let outcome = if matches!(status_of(&error), "rejected" | "skipped") { "fail" } else { "info" };
         object! {"outcome": outcome, "text": text_of(&error), "facts": facts_of(&error)}
     });
+    flush_marked_output();
     let line = format!("{}\n", object! {"id": id, "outcome": "ok"}.merged(fields));
     if let Err(error) = lock(responses).write_all(line.as_bytes()) {
         eprintln!("causalcheck: cannot respond: {error}");

@@ -270,6 +270,8 @@ verbs! {
     sync "sync" [] () -> (), Value::from;
     /// Compacts or flushes, with no visible effect.
     maintain "maintain" [] () -> (), Value::from;
+    /// Replaces `maintain` in a [`way`](Table::way) that the contract lists in `takes_node` or `removes_node`.
+    maintain_node "maintainNode" [] (usize) -> (), Value::from;
     invariant "invariant" [] () -> (), Value::from;
 
     enqueue "enqueue" [] (&D) -> (), Value::from;

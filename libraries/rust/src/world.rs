@@ -8,7 +8,7 @@ use std::any::Any;
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::mem;
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicI64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 
 const WALL_CLOCK_START: i64 = 1_767_225_600_000;
@@ -22,11 +22,12 @@ pub struct Life {
     pub world: Arc<Mutex<World>>,
     pub id: usize,
     is_alive: AtomicBool,
+    last_sync_due: AtomicI64,
 }
 
 impl Life {
     pub fn new(world: &Arc<Mutex<World>>, id: usize) -> Arc<Self> {
-        Arc::new(Self { world: Arc::clone(world), id, is_alive: true.into() })
+        Arc::new(Self { world: Arc::clone(world), id, is_alive: true.into(), last_sync_due: 0.into() })
     }
 
     pub fn is_alive(&self) -> bool {
@@ -72,9 +73,12 @@ pub struct Alarm {
     pub fire: Mutex<Box<dyn FnMut() -> Result + Send>>,
 }
 
+pub type SyncEnd = Box<dyn FnOnce() -> Result + Send>;
+
 pub enum Event {
     Message(Message),
     Timer(Arc<Alarm>),
+    Sync(Arc<Life>, SyncEnd),
     Call(usize),
     Connection { life: Arc<Life>, peer: usize, number: u64 },
 }
@@ -148,6 +152,8 @@ pub struct World {
     /// By sender and receiver.
     pub links: Vec<Vec<Link>>,
     pub skews: Vec<i64>,
+    pub sync_times: Vec<i64>,
+    pub has_syncs: bool,
     pub countdown: Option<Countdown>,
     /// The calls that have finished in the current event.
     pub finished: Vec<(Attempt, Outcome)>,
@@ -163,6 +169,8 @@ pub struct World {
     /// The shortest and the longest.
     timers: Option<(i64, i64)>,
     sends_to_trace: usize,
+    pub notes_to_trace: usize,
+    notes: Vec<Value>,
     hits: Vec<Value>,
     sends: Vec<Value>,
     receipts: Vec<Value>,
@@ -173,9 +181,11 @@ impl World {
         Self {
             links: vec![vec![Link::default(); nodes]; nodes],
             skews: vec![0; nodes],
+            sync_times: vec![1; nodes],
             draws: vec![Burst::default(); nodes],
             seed,
             sends_to_trace: if traces { MAX_TRACED_SENDS } else { 0 },
+            notes_to_trace: if traces { MAX_TRACED_SENDS } else { 0 },
             ..Self::default()
         }
     }
@@ -209,6 +219,21 @@ impl World {
         self.timers = Some(self.timers.map_or((ms, ms), |(shortest, longest)| (shortest.min(ms), longest.max(ms))));
         self.schedule(ms, node, Event::Timer(alarm));
         self.watch_for_storm(node, 0);
+    }
+
+    pub fn begin_sync(&mut self, life: &Arc<Life>, end: SyncEnd) {
+        let due = life.last_sync_due.load(Relaxed).max(self.clock + self.sync_times[life.id]);
+        life.last_sync_due.store(due, Relaxed);
+        self.note(life.id, "sync", "");
+        self.schedule(due - self.clock, life.id, Event::Sync(Arc::clone(life), end));
+        self.watch_for_storm(life.id, 0);
+    }
+
+    pub fn note(&mut self, node: usize, kind: &str, text: &str) {
+        if self.notes_to_trace > 0 {
+            self.notes_to_trace -= 1;
+            self.notes.push(Value::List(vec![self.tick.into(), self.clock.into(), node.into(), kind.into(), text.into()]));
+        }
     }
 
     /// Returns whether the sender has to die now.
@@ -321,7 +346,7 @@ impl World {
         let fields = object! {
             "hits": mem::take(&mut self.hits), "sends": mem::take(&mut self.sends), "receipts": mem::take(&mut self.receipts),
             "now": Value::from_iter([self.tick, self.clock]), "timers": Value::from_iter([shortest, longest]),
-            "depth": self.greatest_depth,
+            "depth": self.greatest_depth, "notes": mem::take(&mut self.notes), "syncs": self.has_syncs,
         };
         fields.merged(self.storm.map(|node| object! {"storm": node}).into())
     }

@@ -21,6 +21,17 @@ enum Message {
 struct Kept {
     starts: usize,
     log: Vec<String>,
+    counter: usize,
+}
+
+fn has_disk() -> bool {
+    std::env::var("GOSSIP_DISK").as_deref() == Ok("1")
+}
+
+fn save(node: &Node) {
+    if has_disk() {
+        node.sync_now();
+    }
 }
 
 struct Gossip {
@@ -32,6 +43,10 @@ struct Gossip {
 impl Gossip {
     fn start(mut node: Node) -> Self {
         node.kept_mut().starts += 1;
+        save(&node);
+        if has_disk() {
+            node.state(|gossip| gossip.node.kept().counter);
+        }
         let late = node.after(Duration::from_millis(30), |gossip| gossip.send_to_peers(Message::Late));
         node.every(Duration::from_millis(17), Self::tick);
         node.on_connect(|gossip, peer| gossip.node.send(peer, Message::Hello));
@@ -57,6 +72,7 @@ impl Gossip {
             Message::Write(number, text) => {
                 self.node.send(from, Message::Ack(number));
                 self.node.kept_mut().log.push(text);
+                save(&self.node);
             }
             Message::Ack(number) => self.waiting.remove(&number).into_iter().for_each(|answer| answer.ok(())),
             Message::Tick(number) if number % 2 == 0 => {
@@ -66,6 +82,15 @@ impl Gossip {
             Message::Storm => self.send_to_peers(message),
             Message::Fail => return Err("told to fail".into()),
             _ => {}
+        }
+        Ok(())
+    }
+
+    fn poke(&mut self, id: usize) -> Result {
+        self.node.kept_mut().counter += id + 1;
+        self.node.sync(|gossip| gossip.node.kept_mut().counter += 100);
+        if id == 0 {
+            self.node.sync_now();
         }
         Ok(())
     }
@@ -80,6 +105,7 @@ impl Gossip {
             let number = 100 * self.node.kept().starts + self.node.kept().log.len();
             self.send_to_peers(Message::Write(number, value.into()));
             self.node.kept_mut().log.push(value.into());
+            save(&self.node);
             self.waiting.insert(number, answer);
         }
         Ok(())
@@ -94,10 +120,12 @@ struct Session {
 
 fn main() -> Result {
     Test::new().disposable().serve(|env| {
-        env.nodes(3, |node| {
+        let nodes = env.nodes(3, |node| {
+            let contract = Contract::new().consistency(Consistency::Eventual);
             Ok(Table::exclusive(Gossip::start(node))
                 .text()
-                .contract(Contract::new().consistency(Consistency::Eventual))
+                .contract(if has_disk() { contract.kept_needs_sync(true).takes_node(&["poke"]) } else { contract })
+                .way("poke", |table| if has_disk() { table.maintain_node(Gossip::poke) } else { table })
                 .later(|table| table.put(Gossip::put))
                 .get(|gossip, _| Ok(Some(gossip.node.kept().log.join(","))))
                 .connect_with_token(|gossip, _, token| {
@@ -107,8 +135,10 @@ fn main() -> Result {
                             table.put(|own, key, value, answer| own.node.with(|gossip| gossip.put(key, value, answer)))
                         })
                         .get(|own, key| Ok(Some(if key == "token" { own.token.clone() } else { own.node.kept().log.join(",") })))
+                        .way("poke", |table| table.maintain_node(|own, id| own.node.with(|gossip| gossip.poke(id))))
                         .token(|own| Ok(format!("{}{}", own.token, own.node.id()))))
                 }))
-        })
+        })?;
+        Ok(if has_disk() { nodes.invariant(|_: &[Option<&usize>], _| ()) } else { nodes })
     })
 }
