@@ -1,7 +1,9 @@
 // Shows without CausalCheck what docs/results/bugs.md says against npm packages. scripts/bugs installs them.
 'use strict';
+const {once} = require('node:events');
 const fs = require('node:fs');
 const {createRequire} = require('node:module');
+const net = require('node:net');
 const os = require('node:os');
 const {setTimeout: sleep} = require('node:timers/promises');
 const {inspect, isDeepStrictEqual} = require('node:util');
@@ -99,6 +101,17 @@ const BUGS = {
     await rows().insert({_id: 'a', value: 0});
     const [first, second] = await Promise.all([1, 2].map((value) => rows().where({value: 0}).update({value})));
     return {expected: 1, got: first.modified + second.modified};
+  },
+  async 'jackd'() {
+    // This stands in for a beanstalkd whose responses to two calls arrive together.
+    const server = net.createServer((socket) => socket.once('data', () => socket.end('RESERVED 1 3\r\njob\r\nINSERTED 2\r\n')));
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const client = new (load('jackd'))();
+    await client.connect({host: '127.0.0.1', port: /** @type {net.AddressInfo} */ (server.address()).port});
+    const job = await Promise.race([client.reserve(), client.put('next')]);
+    client.socket.destroy();
+    server.close();
+    return {expected: 'job', got: String(job.payload)};
   },
   async '@automerge/automerge'() {
     const automerge = load('@automerge/automerge');
