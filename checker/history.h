@@ -123,7 +123,7 @@ struct StalledMember {
 
 /// Something that happened in a simulated network, other than a call.
 struct NetworkEvent {
-  enum class Kind : std::uint8_t { kSend, kReceipt, kFault, kHeal };
+  enum class Kind : std::uint8_t { kSend, kReceipt, kFault, kHeal, kState, kSync, kSynced };
   Kind kind = Kind::kSend;
   Position at = 0;
   double ms = 0;
@@ -131,7 +131,11 @@ struct NetworkEvent {
   std::uint32_t to = 0;
   /// The position of a receipt's send, or of the fault that met a send. Otherwise 0.
   Position cause = 0;
-  std::string text{};  // the message that is sent, or what a fault or its end does
+  std::string text{};  // the message that is sent, a state, or what a fault or its end does
+
+  [[nodiscard]] bool is_change() const { return kind == Kind::kFault || kind == Kind::kHeal; }
+  /// It happened inside the node `from`, and may share its position with other events.
+  [[nodiscard]] bool is_note() const { return kind >= Kind::kState; }
 
   bool operator==(const NetworkEvent&) const = default;
 };

@@ -1,6 +1,7 @@
 #include "checker/invocation.h"
 
 #include <algorithm>
+#include <cmath>
 
 namespace causalcheck {
 namespace {
@@ -86,6 +87,12 @@ std::string problem_with(const Invocation& call) {
   if (!call.arguments.is_list()) return R"(needs a list as "args")";
   const ApiVerbRow& row = row_of(call.verb);
   if (row.group == ApiGroup::kOwn || row.is_record()) return {};
+  if (call.verb == ApiVerb::kMaintain && call.arguments.items().size() == 1) {
+    const Datum& node = call.arguments.at(0);
+    const bool is_id =
+        node.is_number() && node.number() >= 0 && node.number() == std::floor(node.number());
+    return is_id ? "" : "needs the id of a node as argument 1";
+  }
   if (call.arguments.items().size() != row.argument_count()) {
     return "needs " + std::to_string(row.argument_count()) + R"( in its "args")";
   }

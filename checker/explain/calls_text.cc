@@ -61,9 +61,12 @@ std::string on_network(const std::vector<ShownCall>& calls) {
   std::string last_time;
   for (const ShownCall& call : calls) {
     const std::string time = time_of(call) == last_time ? "" : last_time = time_of(call);
-    text += std::string(2 + width - time.size(), ' ') + time +
-            (call.kind == ShownCall::Kind::kMessage ? "      " : "  ");
-    if (call.node) text += call.client + " at n" + std::to_string(*call.node) + ": ";
+    text +=
+        std::string(2 + width - time.size(), ' ') + time +
+        (call.kind == ShownCall::Kind::kMessage || call.kind == ShownCall::Kind::kNote ? "      "
+                                                                                       : "  ");
+    if (call.node && call.kind != ShownCall::Kind::kNote)
+      text += call.client + " at n" + std::to_string(*call.node) + ": ";
     text += whole_line(call) + expectation(call) + '\n';
   }
   return text;

@@ -467,6 +467,8 @@ std::string shortened(const std::string& detail) {
 }  // namespace
 
 std::string heading_of_violation(const Violation& violation) {
+  if (violation.reason == Reason::kStoreFailed && violation.anomaly == kBrokenInvariant)
+    return "an invariant breaks";
   const bool is_crash =
       violation.reason == Reason::kStoreFailed && violation.anomaly == "store-crash";
   return std::string(is_crash ? "the run" : to_string(violation.guarantee)) + " breaks";

@@ -12,7 +12,7 @@ namespace causalcheck {
 
 /// One line of a counterexample.
 struct ShownCall {
-  enum class Kind : std::uint8_t { kCall, kFinalRead, kFault, kGap, kMessage, kOutput };
+  enum class Kind : std::uint8_t { kCall, kFinalRead, kFault, kGap, kMessage, kOutput, kNote };
   Kind kind = Kind::kCall;
   std::string client{};    // of a kCall
   std::string text{};      // get("k1") -> "v1"
@@ -24,7 +24,7 @@ struct ShownCall {
   std::vector<std::string> steps{};  // of a transaction: one text for each operation
   // On a simulated network.
   std::optional<double> ms{};
-  std::optional<std::uint32_t> node{};  // of a call
+  std::optional<std::uint32_t> node{};  // of a call or a note
 };
 
 /// One call happened before another. They are named by their starts.

@@ -44,6 +44,19 @@ std::string_view fault_that_met(const NetworkEvent& send, const History& history
   return fault == history.faults.end() ? std::string_view() : fault->kind;
 }
 
+ShownCall shown_note(const NetworkEvent& note) {
+  using enum NetworkEvent::Kind;
+  return {.kind = ShownCall::Kind::kNote,
+          .text = name_of_node(note.from) + (note.kind == kState  ? " is now " + visible(note.text)
+                                             : note.kind == kSync ? " starts a sync"
+                                                                  : " has synced"),
+          .start = note.at,
+          .end = note.at,
+          .ms = note.ms,
+          .node = note.from};
+}
+
+/// A message, or a note that stands for both its send and its event.
 struct MessageLine {
   const NetworkEvent* send = nullptr;
   const NetworkEvent* event = nullptr;  // the send, or a receipt that is late
@@ -52,6 +65,7 @@ struct MessageLine {
   double last_ms = 0;
 
   [[nodiscard]] ShownCall shown() const {
+    if (event->is_note()) return shown_note(*event);
     std::string note = fate;
     if (count > 1) {
       note += (note.empty() ? "" : "; ") + std::to_string(count) + " times, the last at " +
@@ -106,6 +120,21 @@ std::vector<MessageLine> message_lines(const History& history, Position until) {
   return lines;
 }
 
+/// The changes of state before `until`, and the syncs that precede a crash.
+std::vector<MessageLine> note_lines(const History& history, Position until) {
+  Position last_crash = 0;
+  for (const FaultWindow& fault : history.faults) {
+    if (fault.kind == "crash") last_crash = fault.start;
+  }
+  std::vector<MessageLine> lines;
+  for (const NetworkEvent& event : history.network_events) {
+    if (event.is_note() && event.at <= until &&
+        (event.kind == NetworkEvent::Kind::kState || event.at < last_crash))
+      lines.push_back({&event, &event});
+  }
+  return lines;
+}
+
 /// The link, the fate and a form of the text.
 using MessageKey = std::tuple<std::uint32_t, std::uint32_t, std::string, std::string>;
 
@@ -134,30 +163,33 @@ std::vector<MessageLine> selected_messages(const std::vector<MessageLine>& all) 
     std::erase_if(shape, [](char c) { return c >= '0' && c <= '9'; });
     shapes[{line.send->from, line.send->to, line.fate, shape}].push_back(&line);
   }
-  std::map<std::pair<std::size_t, Position>, const MessageLine*> ranked;  // later ones first
+  std::multimap<std::pair<std::size_t, Position>, const MessageLine*> ranked;  // later ones first
   for (const auto& [shape, alike] : shapes) {
     for (std::size_t i = 0; i < alike.size(); ++i) {
-      ranked[{std::min(2 * i + 1, 2 * (alike.size() - 1 - i)), kNever - alike[i]->event->at}] =
-          alike[i];
+      const std::size_t rank = std::min(2 * i + 1, 2 * (alike.size() - 1 - i));
+      ranked.emplace(std::pair(rank, kNever - alike[i]->event->at), alike[i]);
     }
   }
   std::vector<MessageLine> lines;
   for (const auto& [rank, line] : ranked) {
     if (lines.size() < kSelectedMessages) lines.push_back(*line);
   }
+  std::ranges::sort(lines, {}, &MessageLine::event);
   return lines;
 }
 
 void add_message_lines(const std::vector<MessageLine>& lines, std::vector<ShownCall>& calls) {
   for (const MessageLine& line : lines) calls.push_back(line.shown());
-  std::ranges::stable_sort(calls, {}, &ShownCall::start);
+  std::ranges::stable_sort(calls, {}, [](const ShownCall& line) {
+    return std::pair(line.start, line.kind != ShownCall::Kind::kNote);
+  });
 }
 
 }  // namespace
 
 void add_network_faults(const History& history, Position until, std::vector<ShownCall>& calls) {
   for (const NetworkEvent& event : history.network_events) {
-    if (event.kind <= NetworkEvent::Kind::kReceipt || event.at >= until) continue;
+    if (!event.is_change() || event.at >= until) continue;
     calls.push_back(
         {.kind = ShownCall::Kind::kFault,
          .text = (event.kind == NetworkEvent::Kind::kFault ? "fault: " : "") + visible(event.text),
@@ -193,19 +225,22 @@ void add_network_faults(const History& history, Position until, std::vector<Show
 
 void add_network_messages(const History& history, Position until, Counterexample& shown) {
   name_failed_code(history, shown.calls);
-  std::vector<MessageLine> lines = distinct_messages(message_lines(history, until));
-  if (lines.size() > kDistinctMessagesMax) {
-    shown.advice.push_back(std::to_string(lines.size() - kSelectedMessages) +
-                           " lines of messages are left out; " + kMessagesFile +
-                           " in the run's folder has them all");
-    lines = selected_messages(lines);
+  std::size_t left_out = 0;
+  for (const std::vector<MessageLine>& lines :
+       {distinct_messages(message_lines(history, until)), note_lines(history, until)}) {
+    const bool is_long = lines.size() > kDistinctMessagesMax;
+    if (is_long) left_out += lines.size() - kSelectedMessages;
+    add_message_lines(is_long ? selected_messages(lines) : lines, shown.calls);
   }
-  add_message_lines(lines, shown.calls);
+  if (left_out == 0) return;
+  shown.advice.push_back(std::to_string(left_out) + " lines of messages are left out; " +
+                         kMessagesFile + " in the run's folder has them all");
 }
 
 std::string all_messages_text(const History& history) {
   std::vector<ShownCall> calls = calls_of_table(nullptr, history);
   add_message_lines(message_lines(history, kNever), calls);
+  add_message_lines(note_lines(history, kNever), calls);
   return calls_text(calls);
 }
 
@@ -231,7 +266,10 @@ std::vector<std::string> advice_on_network(const History& history) {
                      (has("duplicate") ? "duplicates" : "reorders") + " a message, " + where +
                      " links (docs/reference/networks.md#the-contract)");
   }
-  if (has("crash") && declared["restarts"].is_null() && !offer.network->is_real_time) {
+  if (has("crash") && offer.contract.kept_needs_sync) {
+    advice.emplace_back(
+        "a node has restarted with `kept` as it was at the start of its last finished sync");
+  } else if (has("crash") && declared["restarts"].is_null() && !offer.network->is_real_time) {
     advice.emplace_back(
         "a node has restarted, and only `kept` survives that "
         "(docs/reference/networks.md#the-contract)");

@@ -115,6 +115,7 @@ std::string cause_of_failure(const FaultWindow& failure, const History& history)
   using failure_cause::before;
   if (failure.kind == "store-hang" || failure.kind == kNoProgress || failure.kind == kMessageStorm)
     return {};
+  if (failure.kind == kBrokenInvariant) return gist_of_error(failure.detail);
   std::string_view message = after(
       before(before(before(failure.detail, kRaisedMark), kStackMark), "; with the options "), ": ");
   if (std::string place = failure_cause::named_place(message); !place.empty()) return place;

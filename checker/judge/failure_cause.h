@@ -30,6 +30,7 @@ inline constexpr std::string_view kRaisedMark = "; raised at: ";
 
 /// The kinds of failure that only nodes on a simulated network have.
 inline constexpr const char* kNoProgress = "no-progress";
+inline constexpr const char* kBrokenInvariant = "invariant";
 inline constexpr const char* kMessageStorm = "message-storm";
 
 }  // namespace causalcheck

@@ -64,7 +64,11 @@ ContractTerms::ContractTerms(const Datum& contract)
       restarts(!contract["restarts"].is_false()),
       has_endless_messages(contract["endless_messages"].is_true()),
       has_concurrent_close(contract["concurrent_close"].is_true()),
-      has_stable_results(contract["stable_results"].is_true()) {
+      has_stable_results(contract["stable_results"].is_true()),
+      kept_needs_sync(contract["kept_needs_sync"].is_true()),
+      tolerates(contract["tolerates"].number()),
+      ways_with_node(contract["takes_node"]),
+      removing_ways(contract["removes_node"]) {
   if (contract["skew_ms"].is_number()) skew_ms = contract["skew_ms"].number();
   if (contract["failover_ms"].is_number()) failover_ms = contract["failover_ms"].number();
   if (contract["capacity"].is_number()) capacity = contract["capacity"].number();
@@ -103,7 +107,8 @@ TableOffer::TableOffer(Datum offer)
       is_crowded(json["crowded"].is_true()),
       veto(json["veto"].text()),
       takes_bursts(json["bursts"].is_true()),
-      nests_handles(json["nests"].is_true()) {
+      nests_handles(json["nests"].is_true()),
+      checks_events(json["checks_events"].is_true()) {
   // Libraries that know nothing of `apart` send their guess as `owned`.
   const Datum& apart = json["apart"].is_null() ? json["owned"] : json["apart"];
   if (!apart.is_null()) is_apart = apart.is_true();

@@ -63,6 +63,19 @@ struct ContractTerms {
   bool has_concurrent_close = false;  // calls may overlap and follow `close`
   bool has_stable_results = false;    // the library checks that none changes afterwards
 
+  // Of nodes, too.
+  bool kept_needs_sync = false;
+  double tolerates = 0;
+  Datum ways_with_node{};
+  Datum removing_ways{};
+
+  [[nodiscard]] bool removes_node(const Invocation& call) const {
+    return call.verb == ApiVerb::kMaintain && removing_ways.lists(call.way);
+  }
+  [[nodiscard]] bool takes_node(const Invocation& call) const {
+    return removes_node(call) ||
+           (call.verb == ApiVerb::kMaintain && ways_with_node.lists(call.way));
+  }
   [[nodiscard]] bool takes_texts() const { return values <= ValueType::kJson; }
   [[nodiscard]] bool has_step(const char* op) const { return steps.is_null() || steps.lists(op); }
   [[nodiscard]] bool has_default_keys() const { return !has_number_keys && key_families.is_null(); }
@@ -128,9 +141,10 @@ struct TableOffer {
 
   std::optional<NetworkOffer> network{};
 
-  // Only OffersApi::api_offer has these two.
+  // Only OffersApi::api_offer has these three.
   bool takes_bursts = false;
   bool nests_handles = false;  // a transaction or snapshot can open a cursor
+  bool checks_events = false;  // its event loop has the steps `disk` and `check`
 
   /// Whether one object of the store can be called in tight loops.
   [[nodiscard]] bool can_burst() const {

@@ -49,6 +49,14 @@ void add_ignored_methods(const SpeaksExec& program, Coverage& coverage) {
   }
 }
 
+void add_tolerance(const TableOffer& offer, FaultSet faults, Coverage& coverage) {
+  if (!offer.network || offer.network->is_real_time || (faults & kToleratedFaults).empty()) return;
+  const Datum& declared = offer.json["contract"]["tolerates"];
+  if (declared.is_null()) note_gap(coverage.left_out, Gap::kProgressDuringFaults);
+  if (declared.number() > 0)
+    coverage.decided_by_option.try_emplace(option_label("tolerates", declared));
+}
+
 bool asks_for_turns(const Environment& environment) {
   const auto given = environment.find(kThreadsVariable);
   const char* const mode =
@@ -62,7 +70,11 @@ Coverage offered_by(Backend& backend, const CampaignOptions& options) {
   Coverage coverage;
   coverage.merge({.is_strict = options.limits.strict, .untested = options.limits.untested});
   const FaultPowers powers = powers_of(backend);
-  if (powers.api != nullptr) add_offer(TableOffer(powers.api->api_offer()), coverage);
+  if (powers.api != nullptr) {
+    const TableOffer offer(powers.api->api_offer());
+    add_offer(offer, coverage);
+    add_tolerance(offer, faults_of(options.plan.faults), coverage);
+  }
   coverage.is_one_seed = powers.api != nullptr && options.plans_evidence && options.runs == 1;
   const LongFaultOptions& long_faults = options.plan.long_faults;
   if (powers.api != nullptr && long_faults.one_in != 0 && !long_faults.kinds.empty() &&

@@ -67,7 +67,8 @@ void count_by_fault(const History& history, RunResult& result) {
 /// Such an error does not show that its method never works.
 bool is_due_to_full_store(std::size_t index, const History& history) {
   return history.api_calls[index].reply.status == ApiReply::Status::kRejected
-             ? model::may_be_full(index, history)
+             ? row_of(history.api_calls[index].invocation.verb).writes &&
+                   model::may_be_full(index, history)
              : model::has_filled_store(index, history);
 }
 
@@ -156,6 +157,8 @@ void count_decided(const History& history, const TableOffer& offer, RunResult& r
     note_run_gaps(history, offer, result.coverage);
     if (offer.network && offer.network->is_real_time) count_node_messages(history, result);
     chosen = history.api_calls.front().invocation.arguments.at(0);
+    if (history.api_calls.front().reply.result["network"]["outage"].is_true())
+      chosen = chosen.with("tolerates", offer.json["contract"]["tolerates"]);
   }
   std::map<std::string, Datum> options;
   for (const auto& [name, choices] : offer.options.members()) options[name] = choices.at(0);

@@ -23,7 +23,9 @@ struct NetworkStep {
     kPause,
     kResume,
     kSkew,
-    kConnect
+    kConnect,
+    kDisk,
+    kCheck
   };
   enum class Until : std::uint8_t { kTime, kCall, kSend, kReceipt, kCrash };
   enum class Mode : std::uint8_t { kDrop, kDelay, kReorder, kCopy };
@@ -39,6 +41,7 @@ struct NetworkStep {
   bool keeps_messages = false;
   ClientId client = 0;
   const Invocation* call = nullptr;  // it is valid until the step has been performed
+  bool is_synced = false;            // a start gets only what was durable
 };
 
 struct NetworkMoment {
@@ -70,6 +73,17 @@ struct NetworkReport {
     Position tick = 0;
     std::uint32_t node = 0;
   };
+  /// A new state of a node, or the start or the end of its sync.
+  struct Note {
+    NetworkMoment at{};
+    std::uint32_t node = 0;
+    NetworkEvent::Kind kind = NetworkEvent::Kind::kState;
+    std::string text{};
+  };
+  struct BrokenInvariant {
+    std::uint32_t node = 0;
+    std::string text{};
+  };
   struct Failure {
     std::uint32_t node = 0;
     ApiReply error{};
@@ -87,6 +101,12 @@ struct NetworkReport {
   std::optional<Failure> failure{};
   std::optional<std::uint32_t> storm{};
   std::vector<Passed> passed{};
+  std::vector<Note> notes{};
+  std::optional<BrokenInvariant> broken{};
+  bool has_syncs = false;
+
+  /// No further event or step runs.
+  [[nodiscard]] bool is_over() const { return failure || storm || broken; }
 };
 
 /// "n0"

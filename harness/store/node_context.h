@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "checker/invocation.h"
 #include "harness/api_store.h"
@@ -12,6 +13,11 @@
 // Nodes on a simulated network, without the types of their messages. Tests use the typed form of
 // harness/testing/nodes.h.
 namespace causalcheck {
+
+struct NodeState {
+  std::function<std::any()> read{};
+  std::function<std::string(const std::any&)> describe{};
+};
 
 /// One life of a node, from a start to a crash. It is valid until the end of the run.
 class NodeContext {
@@ -33,6 +39,11 @@ class NodeContext {
   virtual void post(std::function<void()> work) = 0;
   /// Keeps `object` until the end of the run.
   virtual void own(std::shared_ptr<void> object) = 0;
+
+  // The defaults are those of a disk that syncs every write, and of a network without an invariant.
+  virtual void sync(std::function<void()> done) { post(std::move(done)); }
+  virtual void sync_now() {}
+  virtual void offer_state(const NodeState& /*state*/) {}
 };
 
 struct NodeSet {
@@ -48,6 +59,9 @@ struct NodeSet {
   bool is_grow_only = false;
   /// The workload of Maelstrom that they serve, with its settings. Otherwise null.
   Datum workload{};
+  /// Takes the state of a node after each of its events, and an empty one at its crash. Returns
+  /// false or a text if the states are wrong. It remembers them, so each run needs its own copy.
+  std::function<Datum(int node, std::any state)> invariant{};
 };
 
 /// Makes the current call of a node stay open when its function returns. The result ends it; all

@@ -1,10 +1,13 @@
 #pragma once
 
+#include <algorithm>
 #include <any>
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -41,6 +44,20 @@ class Node {
     static_assert(std::is_copy_constructible_v<Kept>, "a crash copies what a node keeps");
     std::any& held = context_->kept();
     return held.has_value() ? std::any_cast<Kept&>(held) : held.emplace<Kept>();
+  }
+
+  /// With `kept_needs_sync`: makes `kept` durable as it is now, and then calls `done`.
+  void sync(std::function<void()> done = [] {}) const { context_->sync(std::move(done)); }
+  /// The same without taking any time.
+  void sync_now() const { context_->sync_now(); }
+
+  /// `read` returns a little plain data, for failures and for the invariant of the nodes.
+  template <class Read>
+  void state(Read read) const {
+    using State = std::decay_t<std::invoke_result_t<Read&>>;
+    context_->offer_state({std::move(read), [](const std::any& state) {
+                             return message_text(std::any_cast<const State&>(state));
+                           }});
   }
 
   void send(int to, Message message) const {
@@ -90,6 +107,50 @@ template <class Message, class Start>
   set.describe = [](const void* message) {
     return message_text(*static_cast<const Message*>(message));
   };
+  return {.nodes = std::make_shared<const NodeSet>(std::move(set))};
+}
+
+/// By node. One that is down has none.
+template <class State>
+using States = std::vector<std::optional<State>>;
+
+namespace typed_data {
+
+template <class Verdict, class State>
+auto untyped_invariant(std::function<Verdict(const States<State>&, const States<State>&)> check,
+                       int count) {
+  const States<State> none(static_cast<std::size_t>(std::max(count, 0)));
+  return [check = std::move(check), now = none, before = none](int node, std::any state) mutable {
+    const auto place = static_cast<std::size_t>(node);
+    Datum verdict;
+    now[place].reset();
+    if (state.has_value()) {
+      if (state.type() != typeid(State)) {
+        throw AdapterMisuse(
+            "the invariant of the nodes takes another type than node.state returns");
+      }
+      now[place] = std::any_cast<State>(std::move(state));
+      if constexpr (std::is_void_v<Verdict>) {
+        check(now, before);
+      } else if constexpr (std::is_same_v<Verdict, bool>) {
+        verdict = Datum::of_boolean(check(now, before));
+      } else if (const std::string problem = check(now, before); !problem.empty()) {
+        verdict = problem;
+      }
+    }
+    before[place] = now[place];
+    return verdict;
+  };
+}
+
+}  // namespace typed_data
+
+/// The same with an invariant, which takes the `const States<State>&` after each event and before
+/// it. It fails by throwing, or by returning false or a text that is not empty.
+template <class Message, class Start, class Invariant>
+[[nodiscard]] ApiTable nodes(int count, Start start, Invariant invariant) {
+  NodeSet set = *nodes<Message>(count, std::move(start)).nodes;
+  set.invariant = typed_data::untyped_invariant(std::function(std::move(invariant)), count);
   return {.nodes = std::make_shared<const NodeSet>(std::move(set))};
 }
 

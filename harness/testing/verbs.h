@@ -136,7 +136,6 @@ class Verbs {
   CAUSALCHECK_VERB(delete_range, "deleteRange", kVoid, ScanRange<Key>)
   CAUSALCHECK_VERB(delete_prefix, "deletePrefix", kVoid, std::string)
   CAUSALCHECK_VERB(sync, "sync", kVoid)
-  CAUSALCHECK_VERB(maintain, "maintain", kVoid)
   CAUSALCHECK_VERB(invariant, "invariant", kDataOrVoid)
   CAUSALCHECK_VERB(enqueue, "enqueue", kVoid, Value)
   CAUSALCHECK_VERB(dequeue, "dequeue", kData)
@@ -158,6 +157,19 @@ class Verbs {
   // Of a store, before it is destroyed.
   CAUSALCHECK_VERB(close, "close", kVoid)
 #undef CAUSALCHECK_VERB
+
+  /// On a network, a way may take the id of a node as an `int`.
+  template <class Function>
+  Verbs& maintain(Function function, const std::string& way = {}) {
+    if constexpr (std::disjunction_v<Takes<Function>, Takes<Function, Done>>) {
+      return add<Gives::kVoid>("maintain", way, function);
+    } else {
+      std::vector<Datum> ways = table_.contract["takes_node"].items();
+      if (!table_.contract["takes_node"].lists(way)) ways.emplace_back(way);
+      contract("takes_node", Datum::of_list(std::move(ways)));
+      return add<Gives::kVoid, int>("maintain", way, function);
+    }
+  }
 
   /// Also takes `bool get(key, Value* found)`.
   template <class Function>

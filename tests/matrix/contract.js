@@ -4,6 +4,7 @@
 const fs = require('node:fs');
 const {serve} = require('../../libraries/node/api');
 const {replica} = require('../network/last_writer');
+const {majorityStore} = require('../network/majority');
 
 const [field, bug] = process.argv.slice(2);
 const on = (map) => ({put: (key, value) => void map.set(key, value), get: (key) => map.get(key)});
@@ -118,6 +119,11 @@ const STORES = {
   restarts: (map, env) => nodes(env, {restarts: true}, (node) => ({...node, kept: {}})),
   skew_ms: (map, env) => nodes(env, {skew_ms: 500}, (node) => node, 'reads-clock', bug && 'trusts-clock'),
   failover_ms: (map, env) => nodes(env, {failover_ms: 20_000}, (node) => node, bug && 'gives-up'),
+  kept_needs_sync: (map, env) => majorityStore(env, 'linearizable', [bug && 'acks-early']),
+  tolerates: (map, env) => majorityStore(env, 'linearizable', [bug && 'needs-all']),
+  takes_node: (map, env) => majorityStore(env, 'linearizable', [bug && 'pings-badly']),
+  removes_node: (map, env) => majorityStore(env, 'eventual', [bug && 'removes-another']),
+  state: (map, env) => majorityStore(env, 'causal', [bug && 'miscounts']),
   endless_messages: (map, env) => nodes(env, {endless_messages: false}, (node) => ({
     ...node, onMessage: (handle) => node.onMessage((from, rows) => (handle(from, rows), node.id + from === 1 && node.send(from, []))),
   })),

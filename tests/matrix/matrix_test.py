@@ -226,7 +226,7 @@ class Contract(ProgramTest):
         self.needs(shutil.which("node"), "node")
         fields = self.sh(f"node {HERE}/contract.js").split()
         known = re.findall(r'\{"(\w+)",\s+(?:true|false)', (SOURCE / "harness/workload/table/offer.cc").read_text())
-        self.assertCountEqual([*fields, "untested"], known)
+        self.assertCountEqual([*fields, "untested"], [*known, "state"])
         for field, (bug, runs, code) in itertools.product(fields, [("", 4, 0), ("bug", 2000, 1)]):
             with self.subTest(f"{field} {bug}"):
                 faults = "--faults crash" if field == "durability" else ""

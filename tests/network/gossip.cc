@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <cstdlib>
 #include <functional>
 #include <map>
 #include <memory>
@@ -27,12 +28,16 @@ struct Message {
 struct Kept {
   std::int64_t starts = 0;
   std::vector<std::string> log{};
+  int counter = 0;
 };
+
+bool has_disk() { return std::getenv("GOSSIP_DISK") != nullptr; }
 
 class Gossip {
  public:
   explicit Gossip(causalcheck::Node<Message>& node) : node_(node), kept_(node.kept<Kept>()) {
     ++kept_.starts;
+    if (has_disk()) node_.sync_now();
     be_late_after(30);
     node.every(milliseconds(17), [this] {
       const auto top = static_cast<int>(node_.random() >> 60U);
@@ -51,6 +56,7 @@ class Gossip {
     const std::int64_t number = 100 * kept_.starts + std::ssize(kept_.log);
     send_to_peers({"write", number, value});
     kept_.log.push_back(value);
+    if (has_disk()) node_.sync_now();
     waiting_.emplace(number, done);
   }
 
@@ -58,6 +64,12 @@ class Gossip {
     std::string all;
     for (const std::string& value : kept_.log) all += (all.empty() ? "" : ",") + value;
     return all;
+  }
+
+  void poke(int node) {
+    kept_.counter += node + 1;
+    node_.sync([this] { kept_.counter += 100; });
+    if (node == 0) node_.sync_now();
   }
 
  private:
@@ -73,6 +85,7 @@ class Gossip {
     if (message.kind == "write") {
       node_.send(from, {"ack", message.number});
       kept_.log.push_back(message.text);
+      if (has_disk()) node_.sync_now();
     } else if (message.kind == "ack") {
       if (const auto waiting = waiting_.extract(message.number)) waiting.mapped()();
     } else if (message.kind == "tick" && message.number % 2 == 0) {
@@ -91,29 +104,35 @@ class Gossip {
   std::function<void()> cancel_{};
 };
 
+causalcheck::Verbs<Gossip> writes_of(const std::shared_ptr<Gossip>& gossip) {
+  auto verbs = causalcheck::verbs(gossip).put(&Gossip::put);
+  return has_disk() ? verbs.maintain(&Gossip::poke, "poke").contract("kept_needs_sync", true)
+                    : verbs;
+}
+
 causalcheck::ApiTable start(causalcheck::Node<Message>& node) {
   const auto gossip = std::make_shared<Gossip>(node);
+  if (has_disk()) node.state([&node] { return node.kept<Kept>().counter; });
   const auto connect = [gossip, id = node.id()](const std::string&,
                                                 const causalcheck::Datum& given) {
-    return causalcheck::verbs(gossip)
-        .put(&Gossip::put)
+    return writes_of(gossip)
         .get([token = given.text()](Gossip& own, const std::string& key) {
           return key == "token" ? token : own.get(key);
         })
         .session_token([next = given.text() + std::to_string(id)] { return next; });
   };
-  return causalcheck::verbs(gossip)
-      .put(&Gossip::put)
-      .get(&Gossip::get)
-      .connect(connect)
-      .contract("consistency", "eventual");
+  return writes_of(gossip).get(&Gossip::get).connect(connect).contract("consistency", "eventual");
 }
 
 }  // namespace
 
 int main() {
   causalcheck::serve_folder_api([](causalcheck::ApiEnvironment&) {
-    causalcheck::ApiTable table = causalcheck::nodes<Message>(3, &start);
+    const auto holds = [](const causalcheck::States<int>&, const causalcheck::States<int>&) {
+      return true;
+    };
+    causalcheck::ApiTable table = has_disk() ? causalcheck::nodes<Message>(3, &start, holds)
+                                             : causalcheck::nodes<Message>(3, &start);
     table.disposable = true;
     return table;
   });

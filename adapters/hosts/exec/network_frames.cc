@@ -13,10 +13,15 @@ namespace causalcheck {
 namespace {
 
 // By the enumerations of NetworkStep.
-constexpr std::array<std::string_view, 10> kStepNames{
-    "run", "call", "link", "heal", "crash", "start", "pause", "resume", "skew", "connect"};
+constexpr std::array<std::string_view, 12> kStepNames{"run",   "call",    "link",  "heal",
+                                                      "crash", "start",   "pause", "resume",
+                                                      "skew",  "connect", "disk",  "check"};
 constexpr std::array<std::string_view, 5> kUntilNames{"", "call", "send", "receipt", "crash"};
 constexpr std::array<std::string_view, 4> kModeNames{"drop", "delay", "reorder", "copy"};
+
+// From NetworkEvent::Kind::kState on.
+constexpr std::array<std::string_view, 3> kNoteNames{"state", "sync", "synced"};
+constexpr auto kFirstNote = static_cast<std::size_t>(NetworkEvent::Kind::kState);
 
 template <class Word, std::size_t kCount>
 Word step_word(const Datum& given, const std::array<std::string_view, kCount>& names) {
@@ -54,10 +59,11 @@ void write_network_step(JsonWriter& out, const NetworkStep& step, bool has_revis
   out.number(step.node);
   if (step.kind == kLink || step.kind == kHeal || step.kind == kConnect) out.number(step.peer);
   if (step.kind == kLink) out.text(kModeNames.at(static_cast<std::size_t>(step.mode)));
-  if (step.kind == kLink || step.kind == kSkew) out.number(step.ms);
+  if (step.kind == kLink || step.kind == kSkew || step.kind == kDisk) out.number(step.ms);
   if (step.kind == kRun || step.kind == kCall || step.kind == kLink) out.number(step.count);
   if (step.kind == kLink) out.number(step.fault);
   if (step.kind == kCrash) out.truth(step.keeps_messages);
+  if (step.is_synced) out.truth(true);
   if (step.kind == kCall) write_api_call(out, *step.call, step.client, has_revisions);
 }
 
@@ -81,10 +87,10 @@ NetworkStep read_network_step(const Datum& frame, std::deque<Invocation>& calls)
     step.ms = whole_at<std::int64_t>(frame, 4);
     step.count = whole_at(frame, 5);
     step.fault = whole_at(frame, 6);
-  } else if (step.kind == kSkew) {
+  } else if (step.kind == kSkew || step.kind == kDisk) {
     step.ms = whole_at<std::int64_t>(frame, 2);
   }
-  step.keeps_messages = frame.at(2).is_true();
+  (step.kind == kStart ? step.is_synced : step.keeps_messages) = frame.at(2).is_true();
   return step;
 }
 
@@ -106,7 +112,7 @@ void check_moments(const NetworkReport& report, const std::vector<NetworkStep>& 
   for (const NetworkMoment& moment : report.at) check_next(moment);
   last_tick = 0;
   for (const NetworkReport::Ended& call : report.ended) check_next(call.at);
-  if (report.failure || report.storm) return;  // the other steps were not performed
+  if (report.is_over()) return;  // the other steps were not performed
 
   std::size_t ticks = 0;
   std::int64_t waited_ms = 0;
@@ -168,19 +174,31 @@ Datum network_report_json(const NetworkReport& report) {
   for (const NetworkReport::Passed& one : report.passed) {
     passed.push_back(Datum::of_list(numbers_of(one.call, one.tick, one.node)));
   }
+  std::vector<Datum> notes;
+  for (const NetworkReport::Note& note : report.notes) {
+    std::vector<Datum> row = numbers_of(note.at.tick, note.at.ms, note.node);
+    row.emplace_back(std::string(kNoteNames.at(static_cast<std::size_t>(note.kind) - kFirstNote)));
+    row.emplace_back(note.text);
+    notes.push_back(Datum::of_list(std::move(row)));
+  }
   return Datum::of_object({
       {"at", Datum::of_list(std::move(at))},
+      {"broken", report.broken
+                     ? Datum::of_list({Datum::of_number(report.broken->node), report.broken->text})
+                     : Datum()},
       {"depth", Datum::of_number(report.depth)},
       {"ended", Datum::of_list(std::move(ended))},
       {"failure", report.failure ? Datum::of_list(with_problem(numbers_of(report.failure->node),
                                                                report.failure->error))
                                  : Datum()},
       {"hits", Datum::of_list(std::move(hits))},
+      {"notes", Datum::of_list(std::move(notes))},
       {"now", Datum::of_list(numbers_of(report.now.tick, report.now.ms))},
       {"passed", Datum::of_list(std::move(passed))},
       {"receipts", Datum::of_list(std::move(receipts))},
       {"sends", Datum::of_list(std::move(sends))},
       {"storm", report.storm ? Datum::of_number(*report.storm) : Datum()},
+      {"syncs", Datum::of_boolean(report.has_syncs)},
       {"timers", Datum::of_list(numbers_of(report.shortest_timer, report.longest_timer))},
   });
 }
@@ -211,6 +229,16 @@ NetworkReport read_network_report(const Datum& frame, const std::vector<NetworkS
   if (const Datum& failure = frame["failure"]; failure.is_list())
     report.failure = {whole_at(failure, 0), reply_of_problem(failure, 1)};
   if (frame["storm"].is_number()) report.storm = whole_at(Datum::of_list({frame["storm"]}), 0);
+  for (const Datum& row : frame["notes"].items()) {
+    const auto kind = static_cast<std::size_t>(std::ranges::find(kNoteNames, row.at(3).text()) -
+                                               kNoteNames.begin());
+    require_of_report(kind < kNoteNames.size(), "a known kind for each note");
+    report.notes.push_back({moment_at(row, 0), whole_at(row, 2),
+                            static_cast<NetworkEvent::Kind>(kFirstNote + kind), row.at(4).text()});
+  }
+  if (const Datum& broken = frame["broken"]; broken.is_list())
+    report.broken = {whole_at(broken, 0), broken.at(1).text()};
+  report.has_syncs = frame["syncs"].is_true();
   check_moments(report, steps);
   return report;
 }

@@ -97,7 +97,7 @@ class OutputPlacer {
     // Each tick has two positions. The mark of a message comes just before the tick of its receipt.
     here_ = {2 * tick + 2, node, ms};
     const auto next =
-        std::ranges::upper_bound(history_.network_events, here_.after, {}, &NetworkEvent::at);
+        std::ranges::lower_bound(history_.network_events, here_.after + 2, {}, &NetworkEvent::at);
     if (next != history_.network_events.end() && next->kind == NetworkEvent::Kind::kReceipt &&
         next->at == here_.after + 2 && next->to == node && next->ms == ms) {
       here_.after = next->at;

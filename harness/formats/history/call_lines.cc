@@ -61,7 +61,8 @@ RecordedStep read_recorded_step(const JsonNode& json) {
 }
 
 /// By NetworkEvent::Kind.
-constexpr std::array<std::string_view, 4> kNetworkEventNames{"send", "receipt", "fault", "heal"};
+constexpr std::array<std::string_view, 7> kNetworkEventNames{"send",  "receipt", "fault", "heal",
+                                                             "state", "sync",    "synced"};
 
 /// By FatalEnd.
 constexpr std::array<std::string_view, 3> kFatalEndNames{"no", "hang", "exit"};
@@ -239,7 +240,7 @@ std::string network_event_line(const NetworkEvent& event) {
   json.key("event").text(kNetworkEventNames.at(static_cast<std::size_t>(event.kind)));
   json.key("at").number(event.at);
   json.key("ms").raw(Datum::of_number(event.ms).json());
-  if (event.kind <= NetworkEvent::Kind::kReceipt) {
+  if (!event.is_change()) {
     json.key("from").number(event.from);
     json.key("to").number(event.to);
   }
@@ -256,7 +257,7 @@ Attempt<NetworkEvent> parse_network_event_line(std::string_view line) {
         json["event"].index_in({kNetworkEventNames.begin(), kNetworkEventNames.end()}));
     event.at = json["at"].number(1, kNever - 1);
     event.ms = static_cast<double>(json["ms"].number(0, UINT64_MAX));
-    if (event.kind <= NetworkEvent::Kind::kReceipt) {
+    if (!event.is_change()) {
       event.from = static_cast<std::uint32_t>(json["from"].number(0, kRealTimeNodesMax - 1));
       event.to = static_cast<std::uint32_t>(json["to"].number(0, kRealTimeNodesMax - 1));
     }

@@ -126,7 +126,7 @@ class HistoryReader {
     Attempt<NetworkEvent> event = parse_network_event_line(line);
     if (!event) return event.error();
     std::vector<NetworkEvent>& events = file_.history.network_events;
-    if (!events.empty() && event->at <= events.back().at) {
+    if (!events.empty() && event->at < events.back().at + (events.back().is_note() ? 0 : 1)) {
       return Refusal::because("the events of a network have to be ordered by \"at\"");
     }
     events.push_back(*std::move(event));

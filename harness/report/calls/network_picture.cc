@@ -34,7 +34,11 @@ class NetworkPicture {
     Position until = 0;
     for (const ShownCall& line : shown.calls) {
       if (line.kind == ShownCall::Kind::kOutput) continue;
-      if (line.ms) lines_[line.start] = &line;
+      if (line.kind == ShownCall::Kind::kNote) {
+        notes_.emplace(line.start, &line);
+      } else if (line.ms) {
+        lines_[line.start] = &line;
+      }
       last_ms_ = std::max(last_ms_, line.ms.value_or(0));
       until = std::max({until, line.start, line.node && line.end != kNever ? line.end : 0});
     }
@@ -56,10 +60,10 @@ class NetworkPicture {
     for (const auto& [at, send] : sends_) draw_message(*send);
     for (const ShownLink& link : shown_.links) draw_link(link);
     double last_ms = -1;
-    for (const auto& [at, line] : lines_) {
+    for (const auto& [y, line] : placed_) {
       if (std::exchange(last_ms, *line->ms) != *line->ms)
-        canvas_.note(kMargin, rows_[at], fmt::format("{} ms", *line->ms));
-      draw_line(*line);
+        canvas_.note(kMargin, y, fmt::format("{} ms", *line->ms));
+      draw_line(*line, y);
     }
     canvas_.note(
         kMargin, bottom_ + kLineHeight,
@@ -94,9 +98,13 @@ class NetworkPicture {
       need(at, kLabelledRow + (line->expected.empty() ? 0 : kLineHeight));
       if (line->node && line->end != kNever) need(line->end, 2 * kPlainRow);
     }
+    for (const auto& [at, note] : notes_) need(at, 0);
     double y = kMargin + 1.5 * kLineHeight;
     for (const auto& [at, height] : heights) {
+      for (auto [note, last] = notes_.equal_range(at); note != last; ++note, y += kLabelledRow)
+        placed_[y + kLabelledRow / 2] = note->second;
       rows_[at] = y + std::min(height, kLabelledRow) / 2;
+      if (lines_.contains(at)) placed_[rows_[at]] = lines_[at];
       y += height;
     }
     bottom_ = y + kLineHeight / 2;
@@ -133,9 +141,10 @@ class NetworkPicture {
     canvas_.label(text_column() - 24, rows_[link.to], to_string(link.why), true);
   }
 
-  void draw_line(const ShownCall& line) {
-    const double y = rows_[line.start];
-    if (line.kind == ShownCall::Kind::kMessage)
+  void draw_line(const ShownCall& line, double y) {
+    const bool is_note = line.kind == ShownCall::Kind::kNote;
+    if (is_note) canvas_.box(x_of(line.node.value_or(0)) - 9, y - 3, 18, 6, false, false);
+    if (is_note || line.kind == ShownCall::Kind::kMessage)
       return canvas_.note(text_column() + 16, y, shortened(line.text, pictures::kLabelMax));
     if (!line.node) {
       canvas_.box(kFirstLane - 20, y - 3, kLaneGap * (nodes_ - 1) + 40, 6, line.is_involved, true);
@@ -154,6 +163,8 @@ class NetworkPicture {
   Canvas& canvas_;
   const std::uint32_t nodes_;
   std::map<Position, const ShownCall*> lines_{};
+  std::multimap<Position, const ShownCall*> notes_{};
+  std::map<double, const ShownCall*> placed_{};  // lines and notes, by their height
   std::map<Position, const NetworkEvent*> sends_{};
   std::multimap<Position, const NetworkEvent*> receipts_{};  // by their send
   std::map<Position, double> rows_{};

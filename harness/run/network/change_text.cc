@@ -10,15 +10,6 @@
 namespace causalcheck {
 namespace {
 
-/// "n0", "n1, n2" or "all"
-std::string nodes_text(NodeMask mask, std::uint32_t nodes) {
-  std::string text;
-  for (std::uint32_t node = 0; node < nodes; ++node) {
-    if ((mask >> node & 1U) != 0) text += (text.empty() ? "" : ", ") + node_name(node);
-  }
-  return std::cmp_greater_equal(std::countr_one(mask), nodes) ? "all" : text;
-}
-
 std::string links_text(const NetworkChange& change, std::uint32_t nodes) {
   return (change.both_ways ? "between " : "from ") + nodes_text(change.from, nodes) +
          (change.both_ways ? " and " : " to ") + nodes_text(change.to, nodes);
@@ -33,8 +24,18 @@ std::string messages_text(const NetworkChange& change, std::uint32_t nodes) {
 
 }  // namespace
 
+std::string nodes_text(NodeMask mask, std::uint32_t nodes) {
+  std::string text;
+  for (std::uint32_t node = 0; node < nodes; ++node) {
+    if ((mask >> node & 1U) != 0) text += (text.empty() ? "" : ", ") + node_name(node);
+  }
+  return std::cmp_greater_equal(std::countr_one(mask), nodes) ? "all" : text;
+}
+
 std::string change_text(const NetworkChange& change, std::uint32_t nodes, bool holds) {
   const std::string victims = nodes_text(change.to, nodes);
+  if (change.target == NetworkChange::Target::kDisks)
+    return fmt::format("a sync of {} takes {} ms", victims, change.ms);
   if (!change.fault) {
     const bool is_whole = victims == "all" && nodes_text(change.from, nodes) == "all";
     return is_whole ? "all faults end" : "faults " + links_text(change, nodes) + " end";

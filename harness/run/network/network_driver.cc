@@ -1,6 +1,7 @@
 #include "harness/run/network/network_driver.h"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "checker/judge/failure_cause.h"
@@ -21,6 +22,8 @@ namespace {
 using StepOf = NetworkStep::Kind;
 
 constexpr std::size_t kMessageTextBytesMax = 400;
+// Healing does not hurry a sync that has begun, so it has to end well within the ending's patience.
+constexpr std::int64_t kSyncMsMax = 5000;
 
 /// Each tick has two positions: a client gives up its last call just before it makes the next.
 Position position_at(const NetworkMoment& moment) { return 2 * moment.tick + 2; }
@@ -83,7 +86,8 @@ void NetworkDriver::wait_for(const NetworkTiming& timing, const NetworkChange* c
   if (timing.trigger != NetworkTiming::Trigger::kNone) {
     // A crash inside a handler loses the message that the handler was given.
     const bool kills = change != nullptr && change->fault == FaultKind::kCrash &&
-                       contract_.restarts && has(change->to, step.node) && !delivers_all(contract_);
+                       change->target == NetworkChange::Target::kNetwork && contract_.restarts &&
+                       has(change->to, step.node) && !delivers_all(contract_);
     step.until = timing.trigger == NetworkTiming::Trigger::kReceipt ? kReceipt
                  : kills                                            ? kCrash
                                                                     : kSend;
@@ -121,9 +125,26 @@ const Invocation& NetworkDriver::with_new_element(const Invocation& call) {
       Invocation{call.verb, call.way, Datum::of_list({element, element})});
 }
 
+// A saved script may be older than the argument of a way, or than the number of nodes.
+const Invocation& NetworkDriver::with_node(const Invocation& call) {
+  const double node = std::fmod(call.arguments.at(0).number(), nodes_);
+  Invocation& made = renumbered_.emplace_back(call);
+  made.arguments = Datum::of_list({Datum::of_number(node)});
+  return made;
+}
+
+void NetworkDriver::set_sync_time(std::uint32_t node, std::int64_t ms) {
+  add({.kind = StepOf::kDisk, .node = node, .ms = std::clamp<std::int64_t>(ms, 1, kSyncMsMax)});
+  slow_disks_ = ms > 1 ? slow_disks_ | 1U << node : slow_disks_ & ~(1U << node);
+}
+
 void NetworkDriver::change(const NetworkChange& change) {
+  using enum NetworkChange::Target;
+  if (change.target == kInvariants) return add({StepOf::kCheck});
+  if (change.target == kDisks && !contract_.kept_needs_sync) return;
   if (change.fault && !why_not_on_network(*change.fault, offer_).empty()) return;
-  const bool is_of_nodes = change.fault && acts_on_nodes(*change.fault);
+  const bool is_of_nodes =
+      change.target == kDisks || (change.fault && acts_on_nodes(*change.fault));
   changes_.push_back({.what = change,
                       .has_hit = is_of_nodes || !change.fault || change.fault == FaultKind::kReset,
                       .is_at_send = std::exchange(waits_for_crash_, false)});
@@ -178,6 +199,8 @@ void NetworkDriver::change_links(const NetworkChange& change) {
 
 void NetworkDriver::change_node(const NetworkChange& change, std::uint32_t node) {
   const auto bit = static_cast<NodeMask>(1U << node);
+  if (change.target == NetworkChange::Target::kDisks) return set_sync_time(node, change.ms);
+  if (!change.fault && has(slow_disks_, node)) set_sync_time(node, 1);
   if (change.fault == FaultKind::kSkew) {
     const auto most = static_cast<std::int64_t>(contract_.skew_ms / 2);
     add({.kind = StepOf::kSkew,
@@ -197,28 +220,29 @@ void NetworkDriver::change_node(const NetworkChange& change, std::uint32_t node)
 
 void NetworkDriver::start(std::uint32_t node) {
   down_ &= static_cast<NodeMask>(~(1U << node));
-  add({StepOf::kStart, node});
+  add({.kind = StepOf::kStart, .node = node, .is_synced = contract_.kept_needs_sync});
   for (std::uint32_t peer = 0; peer < nodes_ && contract_.links == ContractTerms::Links::kTcp;
        ++peer) {
     if (peer != node && !has(down_, peer)) add({StepOf::kConnect, node, peer});
   }
 }
 
-void NetworkDriver::call(const Invocation& call, ClientId client, std::int64_t patience_ms) {
+void NetworkDriver::call(const Invocation& call, ClientId client, std::int64_t patience_ms,
+                         bool tries_once) {
   await(client, kCallPatienceMs);
   const bool reconnects = call.verb == ApiVerb::kReconnect;
   const ClientId at_home =
       reconnects ? client_index(call.arguments.at(0).text()).value_or(0) : client;
   // A handle stays with the node that has made it.
-  const bool moves_on =
-      contract_.is_linearizable && !reconnects && call.handle == 0 && !call.on.is_number();
+  const bool moves_on = contract_.is_linearizable && !tries_once && !reconnects &&
+                        call.handle == 0 && !call.on.is_number();
   if (last_call_.size() <= client) last_call_.resize(client + 1);
   last_call_[client] = calls_++;
   add({.kind = StepOf::kCall,
        .node = at_home % nodes_,
        .count = moves_on ? nodes_ : 1,
        .client = client,
-       .call = &with_new_element(call)});
+       .call = contract_.takes_node(call) ? &with_node(call) : &with_new_element(call)});
   await(client, patience_ms);
 }
 
@@ -251,6 +275,11 @@ bool NetworkDriver::flush() {
     if (const Result<void> done = api_.run_network(steps_, report); done.has_error()) {
       record_error(done.error());
     } else {
+      if (report.has_syncs && !contract_.kept_needs_sync) {
+        throw AdapterMisuse(
+            "a node calls sync, but all of kept would survive its crash; add kept_needs_sync: true "
+            "to the contract");
+      }
       report_ = std::move(report);
       take_steps();
       take_messages();
@@ -345,6 +374,11 @@ void NetworkDriver::take_messages() {
                                        static_cast<double>(receipt.at.ms), from, to,
                                        position_at({receipt.sent})});
   }
+  for (const NetworkReport::Note& note : report_.notes) {
+    history_.network_events.push_back({note.kind, position_at(note.at) + 1,
+                                       static_cast<double>(note.at.ms), note.node % nodes_,
+                                       note.node % nodes_, 0, printable_message(note.text)});
+  }
 }
 
 // A fault of links counts once it has met a message.
@@ -375,16 +409,24 @@ void NetworkDriver::record_changes() {
 }
 
 void NetworkDriver::take_failure() {
+  const auto add_last_line = [this](std::string text) {
+    history_.network_events.push_back({.kind = NetworkEvent::Kind::kHeal,
+                                       .at = position_at(report_.now) + 1,
+                                       .ms = static_cast<double>(report_.now.ms),
+                                       .text = std::move(text)});
+  };
   if (report_.storm) {
     record_failure(
         kMessageStorm,
         "the nodes send messages without end: more and more of them, the last one from " +
             node_name(*report_.storm));
+  } else if (const std::optional<NetworkReport::BrokenInvariant>& broken = report_.broken) {
+    add_last_line("the invariant fails");
+    record_failure(kBrokenInvariant,
+                   (broken->text.empty() ? "it is false" : printable_message(broken->text)) +
+                       ", after an event at " + node_name(broken->node));
   } else if (const std::optional<NetworkReport::Failure>& failure = report_.failure) {
-    history_.network_events.push_back({.kind = NetworkEvent::Kind::kHeal,
-                                       .at = position_at(report_.now) + 1,
-                                       .ms = static_cast<double>(report_.now.ms),
-                                       .text = node_name(failure->node) + " fails"});
+    add_last_line(node_name(failure->node) + " fails");
     record_failure("store-crash", node_name(failure->node) + " failed: " +
                                       scrub_secrets(error_in_one_line(failure->error)));
   }
@@ -420,14 +462,17 @@ void NetworkDriver::record_error(const Error& error) {
        at + 1});
 }
 
+void NetworkDriver::record_fact(const char* name, const Datum& value) {
+  Datum& offer = history_.api_calls.front().reply.result;
+  offer = offer.with("network", offer["network"].with(name, value));
+}
+
 History NetworkDriver::finish() {
   give_up_calls();
-  std::ranges::sort(history_.network_events, {}, &NetworkEvent::at);
-  Datum& offer = history_.api_calls.front().reply.result;
-  const Datum timers =
-      Datum::of_list({Datum::of_number(static_cast<double>(report_.shortest_timer)),
-                      Datum::of_number(static_cast<double>(report_.longest_timer))});
-  offer = offer.with("network", offer["network"].with("timers", timers));
+  std::ranges::stable_sort(history_.network_events, {}, &NetworkEvent::at);
+  record_fact("timers",
+              Datum::of_list({Datum::of_number(static_cast<double>(report_.shortest_timer)),
+                              Datum::of_number(static_cast<double>(report_.longest_timer))}));
   return std::move(history_);
 }
 

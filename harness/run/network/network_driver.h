@@ -36,7 +36,8 @@ class NetworkDriver {
   void change(const NetworkChange& change);
   /// Waits up to `patience_ms` for its end. Without an end by the client's next call, its outcome
   /// is unknown. `call` is valid until the next flush.
-  void call(const Invocation& call, ClientId client, std::int64_t patience_ms);
+  void call(const Invocation& call, ClientId client, std::int64_t patience_ms,
+            bool tries_once = false);
   /// Waits for the open call of `client`, if it has one.
   void await(ClientId client, std::int64_t patience_ms);
   /// Records a line of the harness, such as ApiVerb::kSettle, after it has given up all open calls.
@@ -52,6 +53,8 @@ class NetworkDriver {
   /// Takes back the calls from this place of the history on. None of them is open.
   void retract_from(std::size_t place);
   void record_failure(std::string kind, std::string detail);
+  /// Adds a member to `network` in the offer of the history.
+  void record_fact(const char* name, const Datum& value);
 
   [[nodiscard]] History& history() { return history_; }
   [[nodiscard]] const TableOffer& offer() const { return offer_; }
@@ -74,8 +77,10 @@ class NetworkDriver {
 
   void add(const NetworkStep& step);
   const Invocation& with_new_element(const Invocation& call);
+  const Invocation& with_node(const Invocation& call);
   void change_links(const NetworkChange& change);
   void change_node(const NetworkChange& change, std::uint32_t node);
+  void set_sync_time(std::uint32_t node, std::int64_t ms);
   void start(std::uint32_t node);
   void take_steps();
   void take_failure();
@@ -108,6 +113,7 @@ class NetworkDriver {
   bool waits_for_crash_ = false;
   NodeMask down_ = 0;
   NodeMask paused_ = 0;
+  NodeMask slow_disks_ = 0;
   std::vector<bool> is_faulty_ = std::vector<bool>(std::size_t{nodes_} * nodes_);  // by link
 
   // What has been reported.

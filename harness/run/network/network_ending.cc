@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <bit>
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -12,8 +14,10 @@
 #include "checker/model/call_errors.h"
 #include "harness/run/awaited_read.h"
 #include "harness/run/failed_calls.h"
+#include "harness/run/network/change_text.h"
 #include "harness/support/text/words.h"
 #include "harness/workload/plan/script_rules.h"
+#include "harness/workload/table/network/network_offer.h"
 #include "harness/workload/table/probing_calls.h"
 
 namespace causalcheck {
@@ -22,17 +26,9 @@ namespace {
 constexpr std::int64_t kLongPatienceMs = 600'000;
 constexpr std::int64_t kCatchUpMs = 70'000;
 
-bool has_finished(const ApiCall& call) { return !call.reply.is_unknown(); }
-
 /// Whether it never had an answer, not even an error.
 bool is_silent(const ApiCall& call) {
   return call.reply.is_unknown() && call.reply.result.text().empty();
-}
-
-bool is_refused(const ApiCall& call) {
-  // An operation of the user's may be refused for its arguments.
-  return call.reply.status == ApiReply::Status::kRejected &&
-         call.invocation.verb != ApiVerb::kOperation;
 }
 
 /// Whether more time could change its verdict.
@@ -54,6 +50,46 @@ NetworkEnding::NetworkEnding(NetworkDriver& driver, std::span<const ScriptEntry>
       failover_ms_(patience_of(entries.front())),
       reads_(entries.subspan(1)),
       lag_ms_(lag_ms) {}
+
+bool NetworkEnding::is_absent(const ApiCall& call) const {
+  return call.node && (absent_ >> *call.node & 1U) != 0;
+}
+
+bool NetworkEnding::has_finished(const ApiCall& call) const {
+  return !call.reply.is_unknown() || is_absent(call);
+}
+
+bool NetworkEnding::is_refused(const ApiCall& call) const {
+  // An operation of the user's may be refused for its arguments.
+  return is_absent(call) ? !call.reply.is_ok() || outage_
+                         : call.reply.status == ApiReply::Status::kRejected &&
+                               call.invocation.verb != ApiVerb::kOperation;
+}
+
+void NetworkEnding::plan_outage(const NetworkChange& outage) {
+  const NodeMask victims = outage.to & ((1U << driver_.offer().network->nodes) - 1);
+  if (victims == 0 || std::popcount(victims) > driver_.contract().tolerates ||
+      !why_not_on_network(*outage.fault, driver_.offer()).empty())
+    return;
+  outage_ = {.fault = outage.fault, .to = victims, .both_ways = true, .stays_down = true};
+}
+
+// A later call may have added the node again, but no result shows that it is a member by now.
+void NetworkEnding::excuse_removed_nodes() {
+  for (const ApiCall& call : calls()) {
+    if (!driver_.contract().removes_node(call.invocation) ||
+        call.reply.status == ApiReply::Status::kRejected)
+      continue;
+    absent_ |= 1U << static_cast<std::uint32_t>(call.invocation.arguments.at(0).number());
+    outage_.reset();  // a smaller group tolerates less
+  }
+}
+
+void NetworkEnding::begin_outage() {
+  driver_.change(*outage_);
+  driver_.record_fact("outage", Datum::of_boolean(true));
+  absent_ = outage_->to;
+}
 
 // Gossip may reach each peer by chance, and a backoff grows with the outage. A store may also count
 // ticks, or have timers that its library does not report.
@@ -134,17 +170,25 @@ bool NetworkEnding::have_finished(std::size_t first, bool is_last) {
     was_served_ = was_served_ || !is_refused(round[i]);
   }
   auto stuck = round.begin() + (std::ranges::find(has_finished_, false) - has_finished_.begin());
-  if (stuck == round.end() && !was_served_) stuck = round.begin();
+  if (stuck == round.end() && !was_served_) {
+    stuck = std::ranges::min_element(round, {},
+                                     [this](const ApiCall& call) { return is_absent(call); });
+  }
   if (stuck == round.end()) return true;
   if (!is_last) return false;
-  const std::string outcome = stuck->reply.result.text().empty() && !is_refused(*stuck)
-                                  ? " does not finish"
-                                  : outcome_text(*stuck);
+  const std::string outcome = is_absent(*stuck)   ? " is not served"
+                              : is_silent(*stuck) ? " does not finish"
+                                                  : outcome_text(*stuck);
   const std::string where = is_refused(*stuck) ? "every node" : node_name(stuck->node.value_or(0));
-  driver_.record_failure(kNoProgress,
-                         fmt::format("{} ms after the last fault has ended, {} at {}{}",
-                                     grouped(static_cast<std::uint64_t>(limit_ms_)),
-                                     invocation_text(stuck->invocation), where, outcome));
+  const std::string limit = grouped(static_cast<std::uint64_t>(limit_ms_));
+  const std::string when =
+      outage_ && absent_ != 0
+          ? fmt::format("after {} ms without {}, which the contract tolerates", limit,
+                        nodes_text(absent_, driver_.offer().network->nodes))
+          : limit + " ms after the last fault has ended";
+  driver_.record_failure(
+      kNoProgress,
+      fmt::format("{}, {} at {}{}", when, invocation_text(stuck->invocation), where, outcome));
   return false;
 }
 
@@ -167,7 +211,7 @@ bool NetworkEnding::awaits_replica(std::size_t first) {
   for (std::size_t i = 0; i < reads_.size() && first + i < calls().size(); ++i) {
     const ApiCall& read = calls()[first + i];
     if (reads_[i].awaits != ScriptEntry::Await::kNo && read.invocation.verb == ApiVerb::kGet &&
-        is_refused(read))
+        is_refused(read) && !is_absent(read))
       return true;
   }
   return false;
@@ -184,9 +228,17 @@ void NetworkEnding::read_until_agreed() {
       driver_.call(read.invocation, client_of(read), patience_ms);
     if (!driver_.flush() || !have_finished(first, is_last)) return false;
     const auto round = std::span(calls()).subspan(first);
-    if (!is_last && (!std::ranges::all_of(round, &has_finished) ||
-                     std::ranges::all_of(round, &is_refused) || awaits_replica(first)))
+    if (!is_last &&
+        (!std::ranges::all_of(round, std::bind_front(&NetworkEnding::has_finished, this)) ||
+         std::ranges::all_of(round, std::bind_front(&NetworkEnding::is_refused, this)) ||
+         awaits_replica(first)))
       return false;
+    if (may_lag && absent_ != 0) {
+      const auto begin = calls().begin() + static_cast<std::ptrdiff_t>(first);
+      calls().erase(
+          std::remove_if(begin, calls().end(), std::bind_front(&NetworkEnding::is_absent, this)),
+          calls().end());
+    }
     if (may_lag && !is_last && ++rounds != kRoundsUnchecked && !seem_to_agree(first) &&
         !driver_.contract().evicts)
       return false;
@@ -247,9 +299,20 @@ void NetworkEnding::call_everywhere(const std::vector<Invocation>& probes, bool 
   });
 }
 
+// Replicas need not agree while one is away, so this follows their final reads.
+void NetworkEnding::probe_during_outage(const Invocation& write) {
+  if (!driver_.flush()) return;
+  begin_outage();
+  if (write.verb == ApiVerb::kPut) {
+    call_everywhere({{ApiVerb::kGet, {}, Datum::of_list({write.arguments.at(0)})}}, false);
+  }
+}
+
 std::optional<Report> NetworkEnding::run() && {
   const bool is_older = patience_ == ScriptEntry::Await::kNo;
+  if (!driver_.contract().removing_ways.is_null() && driver_.flush()) excuse_removed_nodes();
   driver_.change({});
+  if (outage_ && driver_.contract().sees_latest()) begin_outage();
   driver_.idle(2);  // what was held arrives
   driver_.mark(ApiVerb::kSettle, kCallPatienceMs + failover_ms_);
   if (!driver_.flush()) return std::nullopt;
@@ -261,11 +324,16 @@ std::optional<Report> NetworkEnding::run() && {
     probes = unanswered_methods();
   } else {
     // These come first, since the write may give their key a value of another type.
-    for (ApiCall& call : failed_calls(driver_.history()))
-      probes.push_back(std::move(call.invocation));
+    for (ApiCall& call : failed_calls(driver_.history())) {
+      // Maintenance may need every node, and a change of members may no longer apply.
+      const bool is_exempt = driver_.contract().takes_node(call.invocation) ||
+                             (absent_ != 0 && call.invocation.verb == ApiVerb::kMaintain);
+      if (!is_exempt) probes.push_back(std::move(call.invocation));
+    }
     call_everywhere(std::exchange(probes, {}), true);
   }
   probes.insert(probes.begin(), probing_calls(driver_.offer()).front().invocation);
+  if (outage_ && absent_ == 0) probe_during_outage(probes.front());
   call_everywhere(probes, !is_older && model::may_be_full(calls().size() - 1, driver_.history()));
   return std::move(report_);
 }

@@ -14,7 +14,8 @@ namespace causalcheck {
 ///
 /// At ApiVerb::kSettle all faults end. The reads after it are repeated, with longer and longer
 /// pauses, until they finish and agree, and only their last round is recorded. Then each method
-/// that has failed, and a write, has to finish at each node.
+/// that has failed, and a write, has to finish at each node. A node that may have been removed, or
+/// that the outage keeps away, counts as one that rejects what it does not serve.
 ///
 /// The `awaits` of that entry says for how long. With Await::kLink the limit follows from the
 /// nodes' timers, and with Await::kLag it is also many virtual minutes. Plans without it keep the
@@ -26,6 +27,8 @@ class NetworkEnding {
 
   /// Repeats the read of `entry` until it shows the latest write.
   void await_write(const ScriptEntry& entry);
+  /// Does nothing if the contract does not tolerate `outage`.
+  void plan_outage(const NetworkChange& outage);
   /// Returns the report of the history, if it has been checked on the way.
   [[nodiscard]] std::optional<Report> run() &&;
 
@@ -38,6 +41,12 @@ class NetworkEnding {
   bool have_finished(std::size_t first, bool is_last);
   bool seem_to_agree(std::size_t first);
   bool awaits_replica(std::size_t first);
+  [[nodiscard]] bool is_absent(const ApiCall& call) const;
+  [[nodiscard]] bool has_finished(const ApiCall& call) const;
+  [[nodiscard]] bool is_refused(const ApiCall& call) const;
+  void excuse_removed_nodes();
+  void begin_outage();
+  void probe_during_outage(const Invocation& write);
   void read_until_agreed();
   std::vector<Invocation> unanswered_methods();
   void call_everywhere(const std::vector<Invocation>& probes, bool may_all_reject);
@@ -52,6 +61,8 @@ class NetworkEnding {
   std::int64_t limit_ms_ = 0;
   std::int64_t rounds_began_ = 0;
   std::vector<bool> has_finished_{};  // in some round, by the place of a call in its round
+  std::optional<NetworkChange> outage_{};
+  NodeMask absent_ = 0;
   bool was_served_ = false;
   bool has_outlasted_lag_ = false;
   std::optional<Report> report_{};

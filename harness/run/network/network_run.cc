@@ -69,7 +69,9 @@ class NetworkScript {
     const bool is_change = entry.kind == ScriptEntry::Kind::kNetwork;
     const ApiVerb verb = entry.invocation.verb;
     driver_.wait_for(entry.timing, is_change ? &entry.change : nullptr);
-    if (is_change) {
+    if (entry.change.target == NetworkChange::Target::kEnding) {
+      if (ending_) ending_->plan_outage(entry.change);
+    } else if (is_change) {
       driver_.change(entry.change);
     } else if (verb == ApiVerb::kWait) {
       let_time_pass(entry);
@@ -80,7 +82,8 @@ class NetworkScript {
     } else if (entry.awaits != ScriptEntry::Await::kNo) {
       has_older_ending_ ? repeat(entry) : ending_->await_write(entry);
     } else {
-      driver_.call(entry.invocation, client_of(entry), entry.start == 0 ? patience_of(entry) : 0);
+      driver_.call(entry.invocation, client_of(entry), entry.start == 0 ? patience_of(entry) : 0,
+                   entry.timing.tries_once);
       return true;
     }
     return false;

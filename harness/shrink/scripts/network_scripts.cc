@@ -49,10 +49,12 @@ std::vector<ScriptEntry> plainer_network_entries(const ScriptEntry& entry, std::
   if (entry.is(Verb::kInvoke) && entry.invocation.verb != ApiVerb::kSettle &&
       entry.invocation.verb != ApiVerb::kDrain) {
     add().timing.wait_ms.reset();
+    add().timing.tries_once = false;
     add().client = client_label(client_index(entry.client).value_or(0) % nodes);
   }
   const NetworkChange& change = entry.change;
-  if (entry.kind == ScriptEntry::Kind::kNetwork && !change.fault) add().change = {};
+  const bool is_of_network = change.target == NetworkChange::Target::kNetwork;
+  if (is_of_network && !change.fault) add().change = {};
   if (!change.fault) {
     std::erase(all, entry);
     return all;
@@ -65,9 +67,10 @@ std::vector<ScriptEntry> plainer_network_entries(const ScriptEntry& entry, std::
     std::swap(reverse.from, reverse.to);
   }
   if (change.count > 1 || change.fault == FaultKind::kReorder) add().change.count = 1;
-  if (change.ms > 0 && change.fault != FaultKind::kSkew) add().change.ms = kUntilHealedMs;
-  const bool has_links = change.fault != FaultKind::kCrash && change.fault != FaultKind::kPause &&
-                         change.fault != FaultKind::kSkew;
+  if (is_of_network && change.ms > 0 && change.fault != FaultKind::kSkew)
+    add().change.ms = kUntilHealedMs;
+  const bool has_links = is_of_network && change.fault != FaultKind::kCrash &&
+                         change.fault != FaultKind::kPause && change.fault != FaultKind::kSkew;
   for (NodeMask NetworkChange::*const side : {&NetworkChange::from, &NetworkChange::to}) {
     const std::uint32_t mask = change.*side & ((1U << nodes) - 1);
     for (std::uint32_t node = 0;

@@ -36,6 +36,33 @@ void NodeLife::post(std::function<void()> work) {
     network_.schedule_timer(0, std::make_shared<NodeTimer>(NodeTimer{this, std::move(work)}));
 }
 
+void NodeLife::sync(std::function<void()> done) {
+  if (!is_alive) return;
+  network_.told_.has_syncs = true;
+  network_.note(node, NetworkEvent::Kind::kSync);
+  auto finish = [this, copy = kept_, number = ++syncs_, done = std::move(done)]() mutable {
+    make_durable(std::move(copy), number);
+    done();
+  };
+  last_sync_due_ = std::max(last_sync_due_, network_.clock_ + network_.nodes_[node].sync_ms);
+  network_.schedule(last_sync_due_,
+                    {.kind = NodeNetwork::Event::Kind::kTimer,
+                     .node = node,
+                     .timer = std::make_shared<NodeTimer>(NodeTimer{this, std::move(finish)})});
+}
+
+void NodeLife::sync_now() {
+  if (is_alive) make_durable(kept_, ++syncs_);
+}
+
+void NodeLife::make_durable(std::any copy, std::uint64_t sync) {
+  network_.told_.has_syncs = true;
+  network_.note(node, NetworkEvent::Kind::kSynced);
+  if (sync < durable_sync_) return;
+  durable_sync_ = sync;
+  network_.nodes_[node].durable = std::move(copy);
+}
+
 std::int64_t NodeLife::now_ms() const {
   constexpr std::int64_t kWallClockStartMs = 1'767'225'600'000;
   return kWallClockStartMs + network_.clock_ + network_.nodes_[node].skew;

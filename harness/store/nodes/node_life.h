@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "harness/store/node_context.h"
@@ -44,17 +45,28 @@ class NodeLife final : public NodeContext {
   void post(std::function<void()> work) override;
   void own(std::shared_ptr<void> object) override { owned_.push_back(std::move(object)); }
 
+  void sync(std::function<void()> done) override;
+  void sync_now() override;
+  void offer_state(const NodeState& offered) override { state = offered; }
+
   const std::uint32_t node;
   bool is_alive = true;
   std::function<void(int, const void*)> message_handler{};
   std::function<void(int)> connect_handler{};
+  NodeState state{};
+  std::string state_text{};  // the last one that was traced
   MakeApiTable make{};
   std::unique_ptr<OpenApiStore> store{};
 
  private:
+  void make_durable(std::any copy, std::uint64_t sync);
+
   NodeNetwork& network_;
   std::any kept_;
   std::vector<std::shared_ptr<void>> owned_{};
+  std::uint64_t syncs_ = 0;
+  std::uint64_t durable_sync_ = 0;
+  std::int64_t last_sync_due_ = 0;
 };
 
 }  // namespace causalcheck

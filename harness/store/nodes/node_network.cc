@@ -58,6 +58,10 @@ NodeNetwork::NodeNetwork(std::shared_ptr<const NodeSet> set, std::uint32_t seed,
       links_(nodes_.size() * nodes_.size()) {
   try {
     for (std::uint32_t id = 0; id < nodes_.size(); ++id) start(id);
+    if (invariant_ && !lives_.front().state.read) {
+      throw AdapterMisuse(
+          "the nodes have an invariant, so each has to call node.state when it starts");
+    }
   } catch (...) {
     for (NodeLife& life : lives_) close(life);
     throw;
@@ -79,7 +83,8 @@ void NodeNetwork::perform(const std::vector<NetworkStep>& steps, NetworkReport& 
   told_.now = {tick_, clock_};
   NetworkReport next{.shortest_timer = told_.shortest_timer,
                      .longest_timer = told_.longest_timer,
-                     .depth = told_.depth};
+                     .depth = told_.depth,
+                     .has_syncs = told_.has_syncs};
   report = std::exchange(told_, std::move(next));
 }
 
@@ -105,6 +110,7 @@ void NodeNetwork::perform(const NetworkStep& step) {
     case kCrash:
       return crash(step.node, step.keeps_messages);
     case kStart:
+      if (step.is_synced) nodes_[step.node].kept = nodes_[step.node].durable;
       return run_node_code(step.node, [&] { start(step.node); });
     case kPause:
       if (set_->pause) set_->pause(static_cast<int>(step.node), true);
@@ -115,6 +121,12 @@ void NodeNetwork::perform(const NetworkStep& step) {
       return resume(step.node);
     case kSkew:
       nodes_[step.node].skew = step.ms;
+      return;
+    case kDisk:
+      nodes_[step.node].sync_ms = step.ms;
+      return;
+    case kCheck:
+      checks_events_ = true;
       return;
     case kConnect:
       return connect(step.node, step.peer);
@@ -142,14 +154,15 @@ void NodeNetwork::run(const NetworkStep& step) {
     std::ranges::pop_heap(queue_, std::greater<>());
     const Turn turn = queue_.back();
     queue_.pop_back();
-    run_event(turn);
+    const std::optional<std::uint32_t> reached = run_event(turn);
     depth_ = 0;
     if (!finished_.empty()) end_finished();
+    if (reached) inspect(*reached);
   }
   until_.until = kTime;
 }
 
-void NodeNetwork::run_event(const Turn& turn) {
+std::optional<std::uint32_t> NodeNetwork::run_event(const Turn& turn) {
   using enum Event::Kind;
   Event& queued = events_[turn.event];
   Node& node = nodes_[queued.node];
@@ -158,10 +171,13 @@ void NodeNetwork::run_event(const Turn& turn) {
       (queued.kind == kTimer && (queued.timer->is_cancelled || !queued.timer->life->is_alive));
   const bool waits =
       node.is_paused || (!node.life->is_alive && queued.kind == kMessage && node.keeps_messages);
-  if (waits && !is_cancelled) return node.inbox.push_back(turn);
+  if (waits && !is_cancelled) {
+    node.inbox.push_back(turn);
+    return std::nullopt;
+  }
   const Event event = std::exchange(queued, {.is_cancelled = true});
   free_events_.push_back(turn.event);
-  if (is_cancelled) return;
+  if (is_cancelled) return std::nullopt;
   mark_node(tick_, clock_, event.node);
   if (!node.life->is_alive) {
     if (event.kind == kCall)
@@ -174,6 +190,59 @@ void NodeNetwork::run_event(const Turn& turn) {
     if (event.timer->period > 0) schedule_timer(event.timer->period, event.timer);
     run_node_code(event.node, event.timer->fire);
   }
+  return event.node;
+}
+
+void NodeNetwork::inspect(std::uint32_t id) {
+  NodeLife& life = *nodes_[id].life;
+  if (!life.is_alive || is_over()) return;
+  if (life.state.read) {
+    run_node_code(id, [&] {
+      std::any state = life.state.read();
+      if (traces_) {
+        std::string text = life.state.describe(state);
+        if (std::exchange(life.state_text, text) != text)
+          note(id, NetworkEvent::Kind::kState, std::move(text));
+      }
+      if (invariant_) take_verdict(id, invariant_(static_cast<int>(id), std::move(state)));
+    });
+  }
+  if (checks_events_ && open_calls_ == 0) call_own_invariants(id);
+}
+
+void NodeNetwork::call_own_invariants(std::uint32_t id) {
+  OpenApiStore& store = *nodes_[id].life->store;
+  for (const auto& [method, function] : store.table().verbs) {
+    if (!method.starts_with("invariant") || !checks_events_ || is_over()) continue;
+    const auto answer = std::make_shared<std::optional<ApiReply>>();
+    bool is_deferred = false;
+    const std::function<std::function<void(ApiReply)>()> hook = [&] {
+      is_deferred = true;
+      return [answer](const ApiReply& reply) { *answer = answer->value_or(reply); };
+    };
+    const Position before = tick_;
+    defer_call = &hook;
+    const ApiReply returned =
+        store.call(invocation_of(method).value_or(Invocation{ApiVerb::kInvariant}));
+    defer_call = nullptr;
+    const std::optional<ApiReply> reply = is_deferred && returned.is_ok() ? *answer : returned;
+    if (!reply || tick_ != before) {
+      checks_events_ = false;
+    } else if (reply->is_ok()) {
+      take_verdict(id, reply->result);
+    } else if (reply->status == ApiReply::Status::kThrew) {
+      told_.failure = {id, *reply};
+    }
+  }
+}
+
+void NodeNetwork::take_verdict(std::uint32_t id, const Datum& verdict) {
+  if (verdict.is_false() || verdict.is_text()) told_.broken = {id, verdict.text()};
+}
+
+void NodeNetwork::note(std::uint32_t id, NetworkEvent::Kind kind, std::string text) {
+  if (traces_ && ++notes_ <= kSendsTraced)
+    told_.notes.push_back({{tick_, clock_}, id, kind, std::move(text)});
 }
 
 void NodeNetwork::receive(const Event& event) {
@@ -290,6 +359,7 @@ void NodeNetwork::start(std::uint32_t id) {
   };
   life.store = std::make_unique<OpenApiStore>(tokens_, life.make);
   resume(id);
+  inspect(id);
 }
 
 void NodeNetwork::resume(std::uint32_t id) {
@@ -307,6 +377,7 @@ void NodeNetwork::die(std::uint32_t id) {
 
 void NodeNetwork::crash(std::uint32_t id, bool keeps_messages) {
   die(id);
+  if (invariant_) invariant_(static_cast<int>(id), {});
   Node& node = nodes_[id];
   node.is_paused = false;
   node.keeps_messages = keeps_messages;
@@ -328,6 +399,7 @@ void NodeNetwork::close(NodeLife& life) {
   life.store.reset();
   life.message_handler = nullptr;
   life.connect_handler = nullptr;
+  life.state = {};
   for (const Event& event : events_) {
     if (event.timer && event.timer->life == &life) event.timer->fire = nullptr;
   }
@@ -346,6 +418,7 @@ void NodeNetwork::call(const NetworkStep& step) {
   const auto number = static_cast<std::uint32_t>(calls_.size());
   const std::uint32_t moves = moves_of(step.client);
   calls_.push_back({*step.call, step.client, step.count, node, moves});
+  ++open_calls_;
   if (!reconnects) {
     schedule(clock_, {.kind = Event::Kind::kCall, .node = node, .number = number});
   } else if (!is_alive(node)) {
@@ -413,6 +486,7 @@ void NodeNetwork::end(std::uint32_t number, ApiReply reply) {
     return;
   }
   made.is_open = false;
+  --open_calls_;
   told_.ended.push_back({number, {++tick_, clock_}, made.node, std::move(reply)});
 }
 

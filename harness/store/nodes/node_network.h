@@ -64,6 +64,8 @@ class NodeNetwork {
   struct Node {
     NodeLife* life = nullptr;
     std::any kept{};  // while it is down
+    std::any durable{};
+    std::int64_t sync_ms = 1;
     std::vector<Turn> inbox{};
     bool is_paused = false;
     bool keeps_messages = false;
@@ -87,7 +89,12 @@ class NodeNetwork {
 
   void perform(const NetworkStep& step);
   void run(const NetworkStep& step);
-  void run_event(const Turn& turn);
+  /// Returns the node, if the event has reached it.
+  std::optional<std::uint32_t> run_event(const Turn& turn);
+  void inspect(std::uint32_t id);
+  void call_own_invariants(std::uint32_t id);
+  void take_verdict(std::uint32_t id, const Datum& verdict);
+  void note(std::uint32_t id, NetworkEvent::Kind kind, std::string text = {});
   void receive(const Event& event);
   template <class Work>
   void run_node_code(std::uint32_t node, const Work& work);
@@ -109,7 +116,7 @@ class NodeNetwork {
   void put_in_queue(const Turn& turn);
   void watch_for_storm(std::uint32_t node, std::uint32_t depth);
   [[nodiscard]] std::uint64_t random(std::uint32_t id);
-  [[nodiscard]] bool is_over() const { return told_.failure || told_.storm; }
+  [[nodiscard]] bool is_over() const { return told_.is_over(); }
   [[nodiscard]] bool is_alive(std::uint32_t id) const { return nodes_[id].life->is_alive; }
   [[nodiscard]] Link& link(std::uint32_t from, std::uint32_t to) {
     return links_[from * nodes_.size() + to];
@@ -123,11 +130,15 @@ class NodeNetwork {
   Position tick_ = 0;
   std::uint64_t scheduled_ = 0;
   std::size_t sends_ = 0;
+  std::size_t notes_ = 0;
+  std::size_t open_calls_ = 0;
   std::uint32_t depth_ = 0;  // of the message that is being received
   std::int64_t burst_at_ = 0;
   std::uint32_t burst_ = 0;
   NetworkStep until_{};  // its count is what is left
   NetworkReport told_{};
+  decltype(NodeSet::invariant) invariant_ = set_->invariant;
+  bool checks_events_ = false;
 
   const std::shared_ptr<SessionTokens> tokens_ = std::make_shared<SessionTokens>();
   std::deque<NodeLife> lives_{};

@@ -103,6 +103,7 @@ Datum OpenApiStore::offer() const {
                                 .offer()
                                 .with("options", Datum::of_object({drawn_.begin(), drawn_.end()}))
                                 .with("disposable", Datum::of_boolean(table_->disposable))
+                                .with("checks_events", Datum::of_boolean(true))
                                 .with("network", set));
   }
   std::vector<Datum> verbs;

@@ -38,9 +38,19 @@ inline constexpr NodeMask kAllNodes = 0xFFFF'FFFF;
 /// A message that is delayed for so long waits until its link is healed.
 inline constexpr std::int32_t kUntilHealedMs = 1'000'000'000;
 
+/// The faults that can keep a node out of a run's ending.
+inline constexpr FaultSet kToleratedFaults{FaultKind::kCrash, FaultKind::kPartition,
+                                           FaultKind::kPause};
+
 /// A change of the links or nodes of a simulated network. It names no message, so it keeps its
 /// meaning when other entries are removed.
 struct NetworkChange {
+  enum class Target : std::uint8_t {
+    kNetwork,
+    kDisks,       // syncs of the nodes `to` take `ms`
+    kEnding,      // the nodes `to` have the fault while the others have to serve
+    kInvariants,  // from now on, the verb is checked after each event
+  };
   /// None: the links are healed, and the nodes `to` are resumed and started.
   std::optional<FaultKind> fault{};
   NodeMask from = kAllNodes;
@@ -49,6 +59,7 @@ struct NetworkChange {
   bool stays_down = false;  // after a crash, until it is healed
   std::int32_t ms = 0;      // of a delay, or the offset of a clock
   std::uint32_t count = 0;  // of the messages that it meets on each link; 0: all
+  Target target = Target::kNetwork;
 
   bool operator==(const NetworkChange&) const = default;
 };
@@ -63,6 +74,7 @@ struct NetworkTiming {
   std::uint32_t count = 0;
   /// How long the script waits for a call. It may still finish until its client's next one.
   std::optional<std::uint32_t> wait_ms{};
+  bool tries_once = false;  // a rejected call goes to no other node
 
   bool operator==(const NetworkTiming&) const = default;
 };

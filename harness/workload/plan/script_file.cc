@@ -79,8 +79,13 @@ NodeMask read_nodes(const JsonNode& in) {
   return nodes;
 }
 
+/// By NetworkChange::Target.
+std::vector<std::string> target_names() { return {"network", "disks", "ending", "invariants"}; }
+
 void write_change(json& out, const NetworkChange& change) {
-  out["network"] = change.fault ? to_string(*change.fault) : "heal";
+  const bool has_target = change.target != NetworkChange::Target::kNetwork;
+  out["network"] = change.fault ? to_string(*change.fault) : has_target ? "set" : "heal";
+  if (has_target) out["target"] = target_names()[static_cast<std::size_t>(change.target)];
   write_nodes(out, "from", change.from);
   write_nodes(out, "to", change.to);
   if (change.both_ways) out["both_ways"] = true;
@@ -91,19 +96,22 @@ void write_change(json& out, const NetworkChange& change) {
 
 NetworkChange read_change(JsonMembers<>& in) {
   std::vector<std::string> names = names_of(kFaultsOfNetworks);
-  names.emplace_back("heal");
+  names.emplace_back(in["target"] ? "set" : "heal");
   NetworkChange change{parse_fault_kind(names[in["network"].index_in(names)]),
                        read_nodes(in["from"]), read_nodes(in["to"]), in["both_ways"].flag(),
                        in["stays_down"].flag()};
   if (in["ms"])
     change.ms = static_cast<std::int32_t>(in["ms"].signed_number(-kUntilHealedMs, kUntilHealedMs));
   in["count"].read(change.count);
+  if (in["target"])
+    change.target = static_cast<NetworkChange::Target>(in["target"].index_in(target_names()));
   return change;
 }
 
 void write_timing(json& out, const NetworkTiming& timing) {
   if (timing.after_ms != 0) out["after_ms"] = timing.after_ms;
   if (timing.wait_ms) out["wait_ms"] = *timing.wait_ms;
+  if (timing.tries_once) out["tries_once"] = true;
   if (timing.trigger == NetworkTiming::Trigger::kNone) return;
   out[kTriggerMembers.at(static_cast<std::size_t>(timing.trigger))] = timing.count;
   out["node"] = timing.node;
@@ -113,6 +121,7 @@ NetworkTiming read_timing(JsonMembers<>& in) {
   NetworkTiming timing;
   in["after_ms"].read(timing.after_ms);
   in["wait_ms"].read(timing.wait_ms);
+  timing.tries_once = in["tries_once"].flag();
   for (std::size_t i = 1; i < kTriggerMembers.size(); ++i) {
     if (!in[kTriggerMembers.at(i)]) continue;
     timing.trigger = static_cast<NetworkTiming::Trigger>(i);

@@ -98,6 +98,14 @@ std::string problem_with_network(const ScriptEntry& entry) {
   if (change.fault && !kFaultsOfNetworks.contains(*change.fault)) {
     return "has a fault that is not among those of a network: " + to_string(kFaultsOfNetworks);
   }
+  using enum NetworkChange::Target;
+  if (change.target == kEnding && !(change.fault && kToleratedFaults.contains(*change.fault))) {
+    return "needs one of these faults for its ending: " + to_string(kToleratedFaults);
+  }
+  if (change.fault && (change.target == kInvariants ||
+                       (change.target == kDisks && change.fault != FaultKind::kDelay))) {
+    return R"(has a fault that does not fit its "target")";
+  }
   if (change.from == 0 || change.to == 0) return "needs a node in each of its lists";
   if (std::abs(std::int64_t{change.ms}) > kUntilHealedMs ||
       (change.ms < 0 && change.fault != FaultKind::kSkew)) {

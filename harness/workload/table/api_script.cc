@@ -21,6 +21,7 @@
 #include "harness/workload/table/maelstrom_draws.h"
 #include "harness/workload/table/method_draws.h"
 #include "harness/workload/table/network/network_draws.h"
+#include "harness/workload/table/network/node_draws.h"
 #include "harness/workload/table/tour_draws.h"
 #include "harness/workload/table/watch_draws.h"
 
@@ -68,7 +69,8 @@ class ApiScriptMaker {
     if (!has_nodes()) return;
     if (settle_in(plan_.script) == plan_.script.size()) calls_.add_call({ApiVerb::kSettle}, "A");
     draw_network(draws_, menu_, network_faults_, is_sequential_, plan_);
-    if (workload) pace_requests(*workload, plan_);
+    if (workload) return pace_requests(*workload, plan_);
+    draw_node_terms(menu_, faults_of(options_.faults), is_sequential_, plan_);
   }
 
  private:

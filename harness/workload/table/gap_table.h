@@ -58,6 +58,7 @@ enum class Gap : std::uint8_t {
   kReplication,
   kWriteCycles,
   kLargerStore,
+  kProgressDuringFaults,
   kLongestTimer,
 };
 

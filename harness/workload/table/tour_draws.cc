@@ -248,6 +248,7 @@ void TourDraws::add_queue() {
   // After a nack, a reopening would hide whether the nack gave the message back.
   for (const Invocation& method : menu_.methods) {
     const bool is_upkeep = row_of(method.verb).reach == ApiReach::kNothing && method.verb != kWait;
+    if (menu_.contract.takes_node(method)) continue;  // the tour needs its node
     if (is_upkeep || method.verb == kLength) add(method, {});
   }
   for (const Invocation& method : menu_.methods) {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <array>
+#include <cmath>
 
 #include "harness/workload/plan/call_script.h"
 #include "harness/workload/table/store_access.h"
@@ -22,6 +23,36 @@ constexpr std::array<FaultSet, 6> kFaultsOfLinks{{
     {FaultKind::kReset},
 }};
 
+Attempt<void> validate_protocol_terms(const TableOffer& offer) {
+  const ContractTerms& contract = offer.contract;
+  for (const Datum& ways : {contract.ways_with_node, contract.removing_ways}) {
+    for (const Datum& way : ways.items()) {
+      if (offer.verbs.lists(Invocation{ApiVerb::kMaintain, way.text()}.method())) continue;
+      return Refusal::because(
+          fmt::format("the contract says that the way {} of maintain takes a node, but the table "
+                      "has no such way",
+                      brief_text(way)));
+    }
+  }
+  if (contract.tolerates >= offer.network->nodes ||
+      contract.tolerates != std::floor(contract.tolerates)) {
+    return Refusal::because(
+        fmt::format("the contract's tolerates is {}; it takes a whole number below that of the "
+                    "nodes, which is {}",
+                    contract.tolerates, offer.network->nodes));
+  }
+  if (contract.kept_needs_sync && !contract.restarts) {
+    return Refusal::because(
+        "only a restart can test kept_needs_sync; remove it or restarts: false from the contract");
+  }
+  if (contract.kept_needs_sync && !offer.checks_events) {
+    return Refusal::because(
+        "kept_needs_sync needs the library that comes with this program; update the one that the "
+        "test uses");
+  }
+  return {};
+}
+
 }  // namespace
 
 Datum as_network_offer(const Datum& offer) {
@@ -36,7 +67,15 @@ Datum as_network_offer(const Datum& offer) {
 
 Attempt<void> validate_network(const TableOffer& offer) {
   const ContractTerms& contract = offer.contract;
-  if (!offer.network) return {};
+  if (!offer.network) {
+    for (const char* const field : {"kept_needs_sync", "tolerates", "takes_node", "removes_node"}) {
+      if (offer.json["contract"][field].is_null()) continue;
+      return Refusal::because(fmt::format(
+          "the contract's {} needs nodes on a simulated network (docs/reference/networks.md)",
+          field));
+    }
+    return {};
+  }
   const std::uint32_t least = offer.network->is_real_time ? 1 : 2;
   const std::uint32_t most = offer.network->is_real_time ? kRealTimeNodesMax : kNodesMax;
   if (offer.network->nodes < least || offer.network->nodes > most) {
@@ -60,7 +99,7 @@ Attempt<void> validate_network(const TableOffer& offer) {
       kNetworkTimeMsMax) {
     return Refusal::because("skew_ms, failover_ms and lag_ms of nodes can be at most an hour");
   }
-  return {};
+  return validate_protocol_terms(offer);
 }
 
 std::string_view why_not_on_network(FaultKind kind, const TableOffer& offer) {

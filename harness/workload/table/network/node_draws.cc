@@ -1,0 +1,134 @@
+#include "harness/workload/table/network/node_draws.h"
+
+#include <algorithm>
+#include <bit>
+#include <optional>
+#include <span>
+#include <utility>
+
+#include "harness/workload/plan/aim.h"
+#include "harness/workload/plan/script_rules.h"
+#include "harness/workload/plan/shape_draws.h"
+#include "harness/workload/table/network/network_offer.h"
+
+namespace causalcheck {
+namespace {
+
+class NodeDraws {
+ public:
+  NodeDraws(const ApiMenu& menu, FaultSet allowed, bool is_sequential, const Plan& plan)
+      : menu_(menu),
+        allowed_(allowed & default_network_faults(menu.offer)),
+        is_sequential_(is_sequential),
+        seed_(plan.seed) {}
+
+  CallScript make(CallScript given) && {
+    const std::size_t settle = settle_in(given);
+    const bool has_faults = !faults_in(given).empty();
+    const bool ends_in_outage = has_outage();
+    // A retry at the next node would hide the effect of a write that was rejected.
+    const bool tries_once = menu_.contract.is_linearizable && !is_sequential_ && draws_.one_in(12);
+    const bool varies_syncs = menu_.contract.kept_needs_sync && has_faults && !draws_.one_in(4);
+    script_.reserve(given.size() + 2);
+    if (can_check_events(given) && draws_.one_in(2))
+      add({.target = NetworkChange::Target::kInvariants});
+    if (varies_syncs) add_usual_sync_time();
+    for (ScriptEntry& entry : std::span(given).first(settle)) {
+      Invocation& call = entry.invocation;
+      if (menu_.contract.takes_node(call)) {
+        if (is_sequential_ || (ends_in_outage && menu_.contract.removes_node(call))) continue;
+        call.arguments = Datum::of_list({Datum::of_number(node_for(call))});
+      }
+      entry.timing.tries_once = tries_once && entry.writes() && draws_.one_in(2);
+      const bool heals =
+          entry.kind == ScriptEntry::Kind::kNetwork && entry.change == NetworkChange{};
+      if (varies_syncs && entry.writes() && draws_.one_in(writes_per_slow_disk_)) add_slow_disk();
+      script_.push_back(std::move(entry));
+      if (varies_syncs && heals) add_usual_sync_time();
+    }
+    if (ends_in_outage) add_outage();
+    for (ScriptEntry& entry : std::span(given).subspan(settle)) script_.push_back(std::move(entry));
+    return std::move(script_);
+  }
+
+ private:
+  void add(const NetworkChange& change) {
+    script_.push_back({.kind = ScriptEntry::Kind::kNetwork, .change = change});
+  }
+
+  /// A check must not open a session, and an idle time has too many events.
+  [[nodiscard]] bool can_check_events(const CallScript& given) const {
+    const auto idles = [](const ScriptEntry& entry) {
+      return entry.invocation.verb == ApiVerb::kWait;
+    };
+    return menu_.offer.checks_events && !menu_.offer.takes_tokens.value_or(false) &&
+           std::ranges::count(menu_.methods, ApiVerb::kInvariant, &Invocation::verb) > 0 &&
+           std::ranges::none_of(given, idles);
+  }
+
+  /// Often the one that was named last, so that a node leaves and joins again.
+  std::uint32_t node_for(const Invocation& call) {
+    if (draws_.one_in(2)) named_ = draws_.below(nodes_);
+    if (named_ == spared_ && menu_.contract.removes_node(call))
+      named_ = (spared_ + 1 + draws_.below(nodes_ - 1)) % nodes_;
+    return named_;
+  }
+
+  /// It is as short as a few messages, and so is no fault.
+  void add_usual_sync_time() {
+    add({.to = draws_.one_in(2) ? kAllNodes : some_nodes(),
+         .ms = static_cast<std::int32_t>(draws_.between(2, 6)),
+         .target = NetworkChange::Target::kDisks});
+  }
+
+  void add_slow_disk() {
+    if (!allowed_.contains(FaultKind::kDelay)) return;
+    const std::uint32_t most =
+        draws_.one_in(2) ? 40 : std::clamp(2 * menu_.network.failover_ms, 100U, 4000U);
+    add({.fault = FaultKind::kDelay,
+         .to = draws_.one_in(3) ? some_nodes() : 1U << draws_.below(nodes_),
+         .ms = static_cast<std::int32_t>(draws_.between(most / 8, most)),
+         .target = NetworkChange::Target::kDisks});
+  }
+
+  NodeMask some_nodes() { return draws_.between(1, (1U << nodes_) - 1); }
+
+  /// Seeds take turns, so that a short campaign has one. The gap of `tolerates` is that of an
+  /// option.
+  [[nodiscard]] bool has_outage() const {
+    if (menu_.contract.tolerates == 0 || (allowed_ & kToleratedFaults).empty()) return false;
+    const std::optional<Aim> aim = aim_of(seed_);
+    return aim ? aim->goal == Aim::Goal::kOptions : seed_ % 3 == 1;
+  }
+
+  void add_outage() {
+    const auto most = static_cast<std::uint32_t>(menu_.contract.tolerates);
+    const std::uint32_t count = draws_.one_in(4) ? draws_.between(1, most) : most;
+    NodeMask victims = 0;
+    while (std::cmp_less(std::popcount(victims), count)) victims |= 1U << draws_.below(nodes_);
+    const FaultSet kinds = allowed_ & kToleratedFaults;
+    add({.fault = kinds.nth(draws_.below(kinds.size())),
+         .to = victims,
+         .target = NetworkChange::Target::kEnding});
+  }
+
+  const ApiMenu& menu_;
+  const FaultSet allowed_;
+  const bool is_sequential_;
+  const std::uint64_t seed_;
+  ShapeDraws draws_{split_mix(seed_) + 31};
+  const std::uint32_t nodes_ = menu_.offer.network->nodes;
+  const std::uint32_t spared_ = draws_.below(nodes_);
+  const std::uint32_t writes_per_slow_disk_ = draws_.one_of<3>({4, 12, 1000});
+  std::uint32_t named_ = draws_.below(nodes_);
+  CallScript script_{};
+};
+
+}  // namespace
+
+void draw_node_terms(const ApiMenu& menu, FaultSet allowed, bool is_sequential, Plan& plan) {
+  plan.script = NodeDraws(menu, allowed, is_sequential, plan).make(std::move(plan.script));
+  plan.faults = names_of(faults_in(plan.script));
+}
+
+}  // namespace causalcheck

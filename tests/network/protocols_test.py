@@ -1,0 +1,61 @@
+"""States, syncs, changes of members and tolerated failures, all in one store."""
+
+import json
+import shutil
+
+from tests.program import FIND_ONLY, SOURCE, UNTIMED, ProgramTest
+
+
+class Protocols(ProgramTest):
+    def setUp(self):
+        super().setUp()
+        self.needs(shutil.which("node"), "node")
+
+    def fuzz(self, words, code, flags=FIND_ONLY, runs=60, **contract):
+        return self.sh(f"causalcheck fuzz 'exec:node {SOURCE}/tests/network/majority.js {words}' --jobs 1 --seed 1 "
+                       f"--runs {3000 if code == 1 else runs} {flags}", code, CONTRACT=json.dumps(contract))
+
+    def shrunk(self, words):
+        said = self.fuzz(words, 1, UNTIMED)
+        self.assertIn("byte for byte", self.sh("causalcheck replay causalcheck-out/*/shrunk", 1))
+        return said
+
+    def test_the_correct_store_holds_without_a_gap(self):
+        for words in "linearizable", "eventual asks-in-invariant":
+            with self.subTest(words):
+                self.assertNotIn("progress without a node", self.fuzz(words, 0))
+
+    def test_a_crash_loses_what_was_not_synced(self):
+        self.assertRegex(self.shrunk("linearizable acks-early"), r"(?s)n\d starts a sync.*crash")
+
+    def test_a_broken_invariant_shows_the_states(self):
+        said = self.shrunk("linearizable miscounts")
+        self.assertIn("an invariant breaks: a count went back", said)
+        self.assertRegex(said, r"(?s)(n\d) is now \{ merges: 1 \}.*\1 is now \{ merges: \d \}\s+the invariant fails")
+        self.assertIn("is now { merges: 1 }", self.sh("cat causalcheck-out/*/shrunk/report.html"))
+        self.assertIn("a count went back", self.sh("causalcheck check causalcheck-out/*/shrunk/history.jsonl", 1))
+
+    def test_the_verb_is_checked_between_two_events(self):
+        self.assertIn("an invariant breaks", self.shrunk("linearizable tears"))
+
+    def test_the_others_have_to_serve(self):
+        self.assertRegex(self.shrunk("linearizable needs-all"), r"without n\d, which the contract tolerates")
+        for fault in "crash", "partition", "pause":
+            with self.subTest(fault):
+                self.assertIn("which the contract tolerates", self.fuzz("eventual needs-all", 1, f"--faults {fault} {FIND_ONLY}"))
+
+    def test_only_what_is_promised_and_can_be_reached_is_demanded(self):
+        self.assertIn("progress without a node", self.fuzz("linearizable needs-all", 0, runs=10, tolerates=None))
+        self.fuzz("linearizable needs-all", 0, "--faults loss", runs=10)
+
+    def test_only_the_removed_node_is_excused(self):
+        self.assertRegex(self.shrunk("linearizable removes-another"), r"maintain\.remove\(\d\)")
+
+    def test_a_retry_does_not_hide_a_rejected_write(self):
+        self.assertIn("not now", self.fuzz("linearizable rejects-late", 1))
+
+    def test_terms_that_cannot_apply_are_refused(self):
+        for text, contract in {"a whole number below": {"tolerates": 3}, "has no such way": {"removes_node": ["evict"]},
+                               "only a restart": {"restarts": False}, "add kept_needs_sync": {"kept_needs_sync": False}}.items():
+            with self.subTest(text):
+                self.assertIn(text, self.fuzz("linearizable", 3, **contract))
