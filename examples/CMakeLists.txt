@@ -17,6 +17,7 @@ if(TARGET causalcheck::store_test)
   find_library(LIBRAFT raft)
   if(LIBRAFT AND NOT CAUSALCHECK_SANITIZE)
     causalcheck_add_program(NAME libraft_test SOURCES network/libraft/raft_io.cc network/libraft/raft_io.h network/libraft/raft_test.cc
+                                                      network/libraft/workarounds.h
                             DEPS causalcheck::store_test GTest::gtest_main ${LIBRAFT})
   endif()
 endif()

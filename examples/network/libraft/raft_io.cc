@@ -23,8 +23,19 @@ raft_heap zeroing_heap{
     .aligned_free = nullptr,
 };
 
-std::string text_of(const raft_buffer& buffer) {
-  return {static_cast<const char*>(buffer.base), buffer.len};
+std::map<raft_id, int> roles_of(const raft_configuration& configuration) {
+  std::map<raft_id, int> roles;
+  for (const raft_server& server : std::span(configuration.servers, configuration.n)) {
+    roles[server.id] = server.role;
+  }
+  return roles;
+}
+
+raft_snapshot* allocate_snapshot(const Snapshot& snapshot) {
+  if (snapshot.index == 0) return nullptr;
+  return allocate(raft_snapshot{snapshot.index, snapshot.term,
+                                allocate_configuration(snapshot.roles), snapshot.roles_index,
+                                allocate(allocate_buffer(snapshot.data)), 1});
 }
 
 void copy_entries(std::span<const raft_entry> entries, std::vector<Entry>& to) {
@@ -63,8 +74,14 @@ Message encode(const raft_message& message) {
       return message.request_vote;
     case RAFT_IO_REQUEST_VOTE_RESULT:
       return message.request_vote_result;
+    case RAFT_IO_INSTALL_SNAPSHOT: {
+      const raft_install_snapshot& given = message.install_snapshot;
+      return InstallSnapshot{given.term,
+                             {given.last_index, given.last_term, roles_of(given.conf),
+                              given.conf_index, text_of(given.data)}};
+    }
     default:
-      throw std::logic_error("this example has neither snapshots nor transfers of leadership");
+      return message.timeout_now;
   }
 }
 
@@ -74,12 +91,24 @@ raft_message decode(int from, const Message& message) {
   decoded.server_address = "unused";
   if (const auto* append = std::get_if<AppendEntries>(&message)) {
     decoded.type = RAFT_IO_APPEND_ENTRIES;
-    decoded.append_entries = {append->term,
-                              append->prev_log_index,
-                              append->prev_log_term,
-                              append->leader_commit,
-                              allocate_entries(append->entries),
-                              static_cast<unsigned>(append->entries.size())};
+    decoded.append_entries = {.term = append->term,
+                              .prev_log_index = append->prev_log_index,
+                              .prev_log_term = append->prev_log_term,
+                              .leader_commit = append->leader_commit,
+                              .entries = allocate_entries(append->entries),
+                              .n_entries = static_cast<unsigned>(append->entries.size())};
+  } else if (const auto* install = std::get_if<InstallSnapshot>(&message)) {
+    const Snapshot& snapshot = install->snapshot;
+    decoded.type = RAFT_IO_INSTALL_SNAPSHOT;
+    decoded.install_snapshot = {.term = install->term,
+                                .last_index = snapshot.index,
+                                .last_term = snapshot.term,
+                                .conf = allocate_configuration(snapshot.roles),
+                                .conf_index = snapshot.roles_index,
+                                .data = allocate_buffer(snapshot.data)};
+  } else if (const auto* timeout = std::get_if<raft_timeout_now>(&message)) {
+    decoded.type = RAFT_IO_TIMEOUT_NOW;
+    decoded.timeout_now = *timeout;
   } else if (const auto* result = std::get_if<raft_append_entries_result>(&message)) {
     decoded.type = RAFT_IO_APPEND_ENTRIES_RESULT;
     decoded.append_entries_result = *result;
@@ -93,7 +122,33 @@ raft_message decode(int from, const Message& message) {
   return decoded;
 }
 
+void call_all(std::deque<std::function<void()>>& callbacks) {
+  for (; !callbacks.empty(); callbacks.pop_front()) callbacks.front()();
+}
+
 }  // namespace
+
+void check(int error) {
+  if (error != 0) throw std::runtime_error(raft_strerror(error));
+}
+
+std::string text_of(const raft_buffer& buffer) {
+  return {static_cast<const char*>(buffer.base), buffer.len};
+}
+
+raft_buffer allocate_buffer(const std::string& text) {
+  const raft_buffer buffer{raft_malloc(text.size() + 1), text.size()};
+  text.copy(static_cast<char*>(buffer.base), text.size());
+  return buffer;
+}
+
+raft_configuration allocate_configuration(const std::map<raft_id, int>& roles) {
+  raft_configuration servers{};
+  for (const auto& [id, role] : roles) {
+    check(raft_configuration_add(&servers, id, std::to_string(id).c_str(), role));
+  }
+  return servers;
+}
 
 RaftIo::RaftIo(Node& node) : node_(node), disk_(node.kept<Disk>()) {
   raft_heap_set(&zeroing_heap);
@@ -101,7 +156,8 @@ RaftIo::RaftIo(Node& node) : node_(node), disk_(node.kept<Disk>()) {
   io_.impl = this;
   io_.init = [](raft_io*, raft_id, const char*) { return 0; };
   io_.close = [](raft_io* io, raft_io_close_cb closed) {
-    self(io).complete_all();  // the callbacks free their requests
+    call_all(self(io).syncing_);  // the callbacks free their requests
+    call_all(self(io).completions_);
     closed(io);
   };
   io_.time = [](raft_io* io) { return static_cast<raft_time>(self(io).node_.monotonic().count()); };
@@ -109,6 +165,7 @@ RaftIo::RaftIo(Node& node) : node_(node), disk_(node.kept<Disk>()) {
     return min + static_cast<int>(self(io).node_.random() % static_cast<unsigned>(max - min));
   };
   implement_disk();
+  implement_snapshots();
   implement_network();
 }
 
@@ -120,6 +177,7 @@ void RaftIo::implement_disk() {
     if (const int error = raft_configuration_encode(servers, &encoded)) return error;
     disk = {.term = 1, .log = {{1, RAFT_CHANGE, text_of(encoded)}}};
     raft_free(encoded.base);
+    self(io).node_.sync_now();
     return 0;
   };
   io_.load = [](raft_io* io, raft_term* term, raft_id* vote, raft_snapshot** snapshot,
@@ -127,8 +185,8 @@ void RaftIo::implement_disk() {
     const Disk& disk = self(io).disk_;
     *term = disk.term;
     *vote = disk.vote;
-    *snapshot = nullptr;
-    *first_index = 1;
+    *snapshot = allocate_snapshot(disk.snapshot);
+    *first_index = disk.first_index;
     *entries = allocate_entries(disk.log);
     *count = disk.log.size();
     return 0;
@@ -136,62 +194,87 @@ void RaftIo::implement_disk() {
   io_.set_term = [](raft_io* io, raft_term term) {
     self(io).disk_.term = term;
     self(io).disk_.vote = 0;
+    self(io).node_.sync_now();
     return 0;
   };
   io_.set_vote = [](raft_io* io, raft_id vote) {
     self(io).disk_.vote = vote;
+    self(io).node_.sync_now();
     return 0;
   };
   io_.append = [](raft_io* io, raft_io_append* request, const raft_entry* entries, unsigned count,
                   raft_io_append_cb stored) {
     copy_entries({entries, count}, self(io).disk_.log);
-    self(io).complete_later([=] { stored(request, 0); });
+    self(io).complete_after_sync([=] { stored(request, 0); });
     return 0;
   };
   io_.truncate = [](raft_io* io, raft_index first_removed) {
-    self(io).disk_.log.resize(first_removed - 1);
+    self(io).disk_.log.resize(first_removed - self(io).disk_.first_index);
     return 0;
   };
 }
 
+void RaftIo::implement_snapshots() {
+  io_.snapshot_put = [](raft_io* io, unsigned trailing, raft_io_snapshot_put* request,
+                        const raft_snapshot* given, raft_io_snapshot_put_cb stored) {
+    self(io).store({given->index, given->term, roles_of(given->configuration),
+                    given->configuration_index, text_of(*given->bufs)},
+                   trailing);
+    self(io).complete_after_sync([=] { stored(request, 0); });
+    return 0;
+  };
+  io_.snapshot_get = [](raft_io* io, raft_io_snapshot_get* request, raft_io_snapshot_get_cb got) {
+    self(io).complete_later([=] { got(request, allocate_snapshot(self(io).disk_.snapshot), 0); });
+    return 0;
+  };
+}
+
+void RaftIo::store(Snapshot snapshot, unsigned trailing) {
+  if (trailing == 0) {  // the leader's snapshot replaces the whole log
+    disk_.log.clear();
+    disk_.first_index = snapshot.index + 1;
+  }
+  for (; disk_.first_index + trailing <= snapshot.index; ++disk_.first_index) {
+    disk_.log.erase(disk_.log.begin());
+  }
+  disk_.snapshot = std::move(snapshot);
+}
+
 void RaftIo::implement_network() {
-  io_.start = [](raft_io* io, unsigned tick_ms, raft_io_tick_cb tick, raft_io_recv_cb receive) {
-    self(io).node_.every(std::chrono::milliseconds(tick_ms), [=] { tick(io); });
-    self(io).node_.on_message([=](int from, const Message& message) {
-      raft_message decoded = decode(from, message);
-      receive(io, &decoded);
-    });
+  io_.start = [](raft_io* io, unsigned tick_ms, raft_io_tick_cb ticked, raft_io_recv_cb received) {
+    self(io).tick_ = ticked;
+    self(io).receive_ = received;
+    self(io).node_.every(std::chrono::milliseconds(tick_ms), [io] { self(io).tick(); });
+    self(io).node_.on_message(std::bind_front(&RaftIo::receive, &self(io)));
     return 0;
   };
   io_.send = [](raft_io* io, raft_io_send* request, const raft_message* message,
                 raft_io_send_cb sent) {
-    Message encoded = encode(*message);
-    if (auto* result = std::get_if<raft_append_entries_result>(&encoded)) {
-      self(io).limit_acknowledgement(*result);
-    }
-    self(io).node_.send(static_cast<int>(message->server_id) - 1, std::move(encoded));
-    self(io).complete_later([=] { sent(request, 0); });
+    self(io).send(static_cast<int>(message->server_id) - 1, encode(*message));
+    if (sent != nullptr) self(io).complete_later([=] { sent(request, 0); });
     return 0;
   };
 }
 
-// Works around a bug of libraft 0.15 that loses acknowledged writes. A follower answers a heartbeat
-// with the length of its whole log, whose end may be left from an earlier leader. The new leader
-// takes that for a copy of its own entries, and commits them without a majority. Only a log that
-// ends in the current term is sure to match; otherwise just the bootstrap entry is.
-void RaftIo::limit_acknowledgement(raft_append_entries_result& result) const {
-  if (result.rejected != 0 || std::getenv("NO_WORKAROUND") != nullptr) return;
-  if (disk_.log.at(result.last_log_index - 1).term != result.term) result.last_log_index = 1;
+void RaftIo::receive(int from, const Message& message) {
+  raft_message decoded = decode(from, message);
+  receive_(&io_, &decoded);
 }
 
 // libraft still uses a request after it has submitted it, and the callback frees it.
 void RaftIo::complete_later(std::function<void()> callback) {
-  if (completions_.empty()) node_.after(std::chrono::milliseconds(0), [this] { complete_all(); });
+  if (completions_.empty())
+    node_.after(std::chrono::milliseconds(0), [this] { call_all(completions_); });
   completions_.push_back(std::move(callback));
 }
 
-void RaftIo::complete_all() {
-  for (; !completions_.empty(); completions_.pop_front()) completions_.front()();
+void RaftIo::complete_after_sync(std::function<void()> callback) {
+  syncing_.push_back(std::move(callback));
+  node_.sync([this] {
+    syncing_.front()();
+    syncing_.pop_front();
+    synced();
+  });
 }
 
 }  // namespace libraft_example
