@@ -5,16 +5,15 @@ const {AsyncResource} = require('node:async_hooks');
 const {inspect} = require('node:util');
 const {markOutput, problemOf, strays} = require('./api-errors.js');
 const idle = require('./api-idle.js');
-const {NodeState, deepCopy} = require('./api-node.js');
+const {Event, NodeState, deepCopy} = require('./api-node.js');
 const {UNTRACKED, EventQueue, real, resetRuntime, runtime} = require('./api-runtime.js');
 const {OpenStore, SKIPPED, isPromise} = require('./api-store.js');
 const {AdapterError} = require('./api-values.js');
 const {Rejected} = require('./causalcheck.js');
 
-/** @typedef {import('./api-node.js').Event} Event */
 /** @typedef {import('./api-errors.js').Problem} Problem */
 /** @typedef {{mode: string, ms: number, count: number, fault: number, hasHit: boolean}} Rule */
-/** @typedef {{rule?: Rule, floor: number, delayed: Event[], connection: number, known: number}} Link */
+/** @typedef {{from: number, to: NodeState, rule?: Rule, floor: number, delayed: Event[], connection: number, known: number}} Link */
 /**
  * @typedef {object} OpenCall
  * @property {number} number
@@ -108,7 +107,7 @@ class Network {
     this.nodes = Array.from({length: count}, (_, id) => new NodeState(this, id, count));
     this.current = this.nodes[0];
     /** @type {Link[][]} */
-    this.links = this.nodes.map(() => this.nodes.map(() => ({floor: 0, delayed: [], connection: 0, known: 0})));
+    this.links = this.nodes.map(({id}) => this.nodes.map((to) => ({from: id, to, rule: undefined, floor: 0, delayed: [], connection: 0, known: 0})));
   }
 
   /** Starts the nodes. Throws what they throw. @param {{seed?: number, trace?: boolean, marks?: boolean}} run */
@@ -130,14 +129,7 @@ class Network {
     this.#deadline = real.now() + DEADLINE_SHARE * deadlineMs;
     ++strays.stretches;
     Reflect.set(Rejected, '_hasStack', this.#traces);
-    await this.#simulate(async () => {
-      for (const step of steps) {
-        if (this.#isOver()) break;
-        if (step[0] !== 'run') this.#told.at.push(++this.#tick, this.clock);
-        const done = this.#step(step);
-        if (done) await done;
-      }
-    });
+    await this.#simulate(() => this.#steps(steps));
     await idle.turn();  // unhandled rejections are reported now
     --strays.stretches;
     Reflect.set(Rejected, '_hasStack', true);
@@ -214,14 +206,30 @@ class Network {
     this.#told.failure ??= [this.current.id, ...problemOf(error, kind ?? (error instanceof Error ? undefined : 'error'))];
   }
 
+  /** @param {any[][]} steps */
+  async #steps(steps) {
+    for (const step of steps) {
+      if (this.#isOver()) break;
+      if (step[0] !== 'run') {
+        this.#told.at.push(++this.#tick, this.clock);
+        const done = step[0] === 'call' ? this.#call(step[1], step[2], step[3]) : this.#step(step);
+        if (done) await done;
+        continue;
+      }
+      this.#until = {what: step[2], node: step[3], left: step[4]};
+      for (const end = this.clock + step[1]; !this.#runPlainEvents(end);) {
+        do {
+          // As `settle`, without a further promise for each event.
+          for (let wait = /** @type {unknown} */ (idle.afterPromises()); wait; wait = this.#nextWait()) await wait;
+        } while (!this.#endEvent());
+      }
+    }
+  }
+
   /** @param {any[]} step @returns {Promise<void> | void} */
   #step([what, a, b, ...rest]) {
     const node = this.nodes[a];
     switch (what) {
-      case 'run':
-        return this.#run(this.clock + a, b, rest[0], rest[1]);
-      case 'call':
-        return this.#call(a, b, rest[0]);
       case 'link':
         this.links[a][b].rule = {mode: rest[0], ms: rest[1], count: rest[2], fault: rest[3], hasHit: false};
         return undefined;
@@ -250,20 +258,6 @@ class Network {
       default:
         throw new Error(`there is no step ${what}`);
     }
-  }
-
-  /** @param {number} end @param {string} what @param {number} a @param {number} count */
-  #run(end, what, a, count) {
-    this.#until = {what, node: a, left: count};
-    return this.#runPlainEvents(end) ? undefined : this.#runWithWaits(end);
-  }
-
-  /** @param {number} end */
-  async #runWithWaits(end) {
-    do {
-      // As `settle`, without a further promise for each event.
-      for (let wait = /** @type {unknown} */ (idle.afterPromises()); wait; wait = this.#nextWait()) await wait;
-    } while (!this.#endEvent() || !this.#runPlainEvents(end));
   }
 
   /** Returns true at the end of the step, and false within an event that has left something to wait for. @param {number} end */
@@ -379,13 +373,12 @@ class Network {
     if (!link) throw new TypeError(`send needs the id of a node, from 0 to ${this.nodes.length - 1}, not ${inspect(to)}`);
     const {rule} = link, sent = ++this.#tick, depth = this.#depth + 1, isTraced = this.#traces && ++this.#sends <= SENDS_TRACED;
     if (isTraced) this.#told.sends.push([sent, this.clock, from.id, to, rule?.fault ?? 0, textOf(message)]);
-    const post = (/** @type {number} */ due) => this.#post({due, order: 0, node: this.nodes[to], link, from: from.id,
-                                                            message: deepCopy(message), connection: link.known, depth, sent: isTraced ? sent : 0});
+    const traced = isTraced ? sent : 0;
     const usual = Math.max(this.clock + 1, link.floor), late = this.clock + 1 + (rule?.ms ?? 0);
-    if (!rule || rule.mode === 'copy') post(usual);
+    if (!rule || rule.mode === 'copy') this.#post(link, usual, message, traced);
     if (rule) {
-      if (rule.mode === 'delay') post((link.floor = Math.max(usual, late)));
-      else if (rule.mode !== 'drop') post(late);
+      if (rule.mode === 'delay') this.#post(link, (link.floor = Math.max(usual, late)), message, traced);
+      else if (rule.mode !== 'drop') this.#post(link, late, message, traced);
       if (!rule.hasHit) this.#told.hits.push(rule.fault);
       rule.hasHit = true;
       if (--rule.count === 0) link.rule = undefined;
@@ -397,10 +390,16 @@ class Network {
     if (--until.left === 0 && until.what === 'crash') from.die();
   }
 
-  /** @param {Event} event of a message */
-  #post(event) {
+  /** @param {Link} link @param {number} due @param {unknown} message @param {number} sent */
+  #post(link, due, message, sent) {
+    const event = new Event(link.to, due);
+    event.link = link;
+    event.message = deepCopy(message);
+    event.connection = link.known;
+    event.depth = this.#depth + 1;
+    event.sent = sent;
     this.queue.add(event);
-    if (event.due > this.clock + 1) event.link.delayed.push(event);
+    if (due > this.clock + 1) link.delayed.push(event);
   }
 
   /** @param {NodeState} from @param {number} depth */
@@ -410,13 +409,13 @@ class Network {
   }
 
   /** @param {Event} event */
-  #receive({node, link, connection, from, message, depth = 0, sent}) {
+  #receive({node, link, connection, message, depth, sent}) {
     if (connection !== link.connection) return undefined;
     ++this.#tick;
     if (sent) this.#told.receipts.push([this.#tick, this.clock, sent]);
     this.#deepest = Math.max(this.#deepest, (this.#depth = depth));
     if (this.#until.what === 'receipt' && this.#until.node === node.id) --this.#until.left;
-    return node.life.onMessage?.(from, message);
+    return node.life.onMessage?.(link.from, message);
   }
 
   /** @param {Event} timer @param {number} ms a whole number */
@@ -440,7 +439,7 @@ class Network {
   #heal(link) {
     for (const event of link.delayed.splice(0)) {
       if (event.due <= this.clock + 1) continue;
-      this.queue.add({...event, due: this.clock + 1});
+      this.queue.add(Object.assign(new Event(link.to, 0), event, {due: this.clock + 1}));
       event.isCancelled = true;
     }
     link.rule = undefined;
@@ -451,10 +450,10 @@ class Network {
   #connect(a, b) {
     for (const [id, peer] of [[a, b], [b, a]]) {
       const node = this.nodes[id], link = this.links[id][peer], connection = ++link.connection;
-      this.queue.add({due: this.clock, order: 0, node, life: node.life, fire() {
+      this.queue.add(new Event(node, this.clock, () => {
         link.known = connection;
         return node.life.onConnect?.(peer);
-      }});
+      }));
     }
   }
 
@@ -512,8 +511,14 @@ class Network {
     const [client, method, , args] = call, node = this.#moved.get(method === 'reconnect' ? args[0] : client)?.node ?? home;
     const open = {number: this.#callsMade++, call, tries, node, moves: this.#moved.get(client)?.moves ?? 0};
     this.#open.set(open.number, open);
-    if (method === 'reconnect') return this.#reconnect(open);
-    return this.queue.add({due: this.clock, order: 0, node: this.nodes[node], open});
+    return method === 'reconnect' ? this.#reconnect(open) : this.#scheduleCall(open);
+  }
+
+  /** @param {OpenCall} open */
+  #scheduleCall(open) {
+    const event = new Event(this.nodes[open.node], this.clock);
+    event.open = open;
+    this.queue.add(event);
   }
 
   /** @param {OpenCall} open */
@@ -555,7 +560,7 @@ class Network {
     if (problem?.[0] === 'rejected' && --open.tries > 0) {
       open.node = (open.node + 1) % this.nodes.length;
       this.#told.passed.push([open.number, this.#tick, open.node]);
-      this.queue.add({due: this.clock, order: 0, node: this.nodes[open.node], open});
+      this.#scheduleCall(open);
     } else {
       this.#open.delete(open.number);
       this.#told.ended.push([open.number, ++this.#tick, this.clock, open.node, result, ...(problem ? [problem] : [])]);

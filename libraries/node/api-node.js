@@ -13,29 +13,40 @@ const {AdapterError} = require('./api-values.js');
  * @property {Function} [onConnect]
  * @property {() => unknown} [state]
  * @property {string} [stateText] the last one that was traced
- * @property {number} [syncDue] of its last sync
- */
-/**
- * @typedef {object} Event
- * @property {number} due
- * @property {number} order of its scheduling
- * @property {NodeState} node
- * @property {boolean} [isCancelled]
- * @property {Life} [life] of a timer, a sync or a connection, which ends with it
- * @property {() => unknown} [fire]
- * @property {number} [period] of a timer that repeats
- * @property {import('./api-network.js').OpenCall} [open] of a call
- * @property {any} [link] of a message, like the rest
- * @property {number} [from]
- * @property {unknown} [message]
- * @property {number} [connection]
- * @property {number} [depth]
- * @property {number} [sent] its tick, if it is traced
+ * @property {number} syncDue of its last sync
  */
 
 const CRYPTO_SALT = 0x5bd1e995;
 const NESTING_MAX = 1000;
 const RealDate = Date;
+
+/** One class for all kinds of events, which keeps the event loop fast. */
+class Event {
+  due = 0;
+  /** Of its scheduling. */
+  order = 0;
+  isCancelled = false;
+  /** Of a timer that repeats. */
+  period = 0;
+  /** @type {import('./api-network.js').OpenCall | undefined} of a call */
+  open;
+  /** @type {any} of a message, like the rest */
+  link;
+  /** @type {unknown} */
+  message;
+  connection = 0;
+  depth = 0;
+  /** Its tick, if it is traced. */
+  sent = 0;
+
+  /** @param {NodeState} node @param {number} due @param {() => unknown} [fire] of a timer, a sync or a connection, which ends with the node's life */
+  constructor(node, due, fire) {
+    this.node = node;
+    this.due = due;
+    this.fire = fire;
+    this.life = fire && node.life;
+  }
+}
 
 /** Instances of classes keep their prototypes, but not their private fields. @param {any} value @returns {any} */
 function deepCopy(value, nesting = 0) {
@@ -51,7 +62,10 @@ function deepCopy(value, nesting = 0) {
     if (types.isDate(value)) return new RealDate(value);
   }
   const copy = prototype === Object.prototype ? {...value} : Object.assign(Object.create(prototype), value);
-  for (const name of Object.keys(copy)) if (typeof copy[name] === 'object') copy[name] = deepCopy(copy[name], nesting);
+  for (const name in copy) {
+    const member = copy[name];
+    if (typeof member === 'object' && Object.prototype.hasOwnProperty.call(copy, name)) copy[name] = deepCopy(member, nesting);
+  }
   return copy;
 }
 
@@ -62,9 +76,11 @@ function mix(x) {
   return x ^ (x >>> 15);
 }
 
+/** @param {boolean} isAlive @returns {Life} */
+const newLife = (isAlive) => ({isAlive, onMessage: undefined, onConnect: undefined, state: undefined, stateText: undefined, syncDue: 0});
+
 class NodeState {
-  /** @type {Life} */
-  life = {isAlive: false};
+  life = newLife(false);
   /** @type {import('./api-runtime.js').World | undefined} of its latest life */
   world;
   /** @type {any} the OpenStore of its table */
@@ -91,7 +107,7 @@ class NodeState {
   /** Begins a life, and returns what the user's code gets. @param {boolean} isSynced @returns {import('./api').Node<any, any>} */
   revive(isSynced) {
     if (isSynced) this.#kept = deepCopy(this.#durable.kept);
-    const life = (this.life = /** @type {Life} */ ({isAlive: true})), {network} = this;
+    const life = (this.life = newLife(true)), {network} = this;
     const after = (/** @type {number} */ ms, /** @type {() => unknown} */ fire) => this.timer(life, ms, fire, false);
     const {now, monotonic, random} = (this.world = {
       timer: this.timer.bind(this, life),
@@ -130,11 +146,11 @@ class NodeState {
     if (!life.isAlive) return;
     const {network} = this, copy = this.#copyKept();
     network.note(this, 'sync');
-    life.syncDue = Math.max(life.syncDue ?? 0, network.clock + this.syncMs);
-    network.queue.add({due: life.syncDue, order: 0, node: this, life, fire: () => {
+    life.syncDue = Math.max(life.syncDue, network.clock + this.syncMs);
+    network.queue.add(new Event(this, life.syncDue, () => {
       this.#makeDurable(copy);
       return done();
-    }});
+    }));
   }
 
   /** What its code writes from now on is lost. */
@@ -155,8 +171,8 @@ class NodeState {
     if (typeof ms !== 'number' || typeof fire !== 'function') throw new TypeError('a timer needs milliseconds, and then a function');
     if (!life.isAlive) return () => {};
     const whole = ms >= 1 ? Math.min(Math.ceil(ms), 2 ** 31) : 1;
-    /** @type {Event} */
-    const event = {due: 0, order: 0, node: this, life, fire, period: repeats ? whole : 0, isCancelled: false};
+    const event = new Event(this, 0, fire);
+    if (repeats) event.period = whole;
     this.network.schedule(event, whole);
     return () => void (event.isCancelled = true);
   }
@@ -179,4 +195,4 @@ class NodeState {
   }
 }
 
-module.exports = {NodeState, deepCopy};
+module.exports = {Event, NodeState, deepCopy};

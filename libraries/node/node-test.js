@@ -1,6 +1,6 @@
 // A store's test under node:test. node-test.d.ts has the options.
 'use strict';
-const {AsyncResource, executionAsyncResource} = require('node:async_hooks');
+const {AsyncResource, createHook, executionAsyncResource} = require('node:async_hooks');
 const fs = require('node:fs');
 const path = require('node:path');
 const runner = require('node:test');
@@ -23,6 +23,22 @@ const realSetTimeout = setTimeout;
 
 /** @type {Set<string>} */
 const names = new Set();
+
+/** @type {import('node:async_hooks').AsyncHook | undefined} */
+let runnerHook;
+
+/**
+ * At its first test the runner enables an async hook, to find the test that an error belongs to. That makes every promise several
+ * times as slow, and a served table reports errors by itself. So the hook is off meanwhile, unless it is older than this module.
+ */
+function findRunnerHook() {
+  const hooks = Object.getPrototypeOf(createHook({})), {enable} = hooks;
+  hooks.enable = function () {
+    if (String(new Error().stack).split('\n')[2]?.includes('node:internal/test_runner/harness')) [runnerHook, hooks.enable] = [this, enable];
+    return enable.call(this);
+  };
+}
+if (served) findRunnerHook();
 
 const currentNode = () => /** @type {TestNode} */ (executionAsyncResource());
 
@@ -81,7 +97,11 @@ function test(title, make, options = {}) {
     if (!hasOwnProcess) claimName(identity.name, place);
     if (served === identity.name) {
       withSkip(context);
-      await serveTable((environment) => make(environment, context), options).finally(exitAfterHooks);
+      runnerHook?.disable();
+      await serveTable((environment) => make(environment, context), options).finally(() => {
+        runnerHook?.enable();
+        exitAfterHooks();
+      });
     }
     if (served) return;
     const commands = commandsFor(lineOf(node).find((one) => !isSuite(one))?.name ?? title, entry);

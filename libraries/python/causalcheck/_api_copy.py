@@ -34,7 +34,11 @@ def _copy(value: Any) -> Any:
         return copied
     if kind is list or kind is tuple:
         for item in value:
-            if type(item) not in _IMMUTABLE:
+            if type(item) is tuple:  # such as the entries of a log, which are shared if they cannot change
+                for part in item:
+                    if type(part) not in _IMMUTABLE:
+                        return kind(map(_copy, value))
+            elif type(item) not in _IMMUTABLE:
                 return kind([item if type(item) in _IMMUTABLE else _copy(item) for item in value])
         return value[:]
     return value if kind in _IMMUTABLE else _copier_of(kind)(value)

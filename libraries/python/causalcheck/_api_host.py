@@ -57,11 +57,20 @@ class NodeStore(OpenStore):
         super().__init__(table, lambda: table, life.network.caller, "")
         self.loop, self.tokens = life.loop, life.network.tokens
         self.connects = bool(table.get("connect"))
+        self.direct = () if self.connects or self.encoder.has_bytes else ("get", "put")  # a short cut for most calls
         self.turns: defaultdict[str, asyncio.Lock] = defaultdict(asyncio.Lock)  # by client
+
+    def call(self, client: str, method: str, returns: str, arguments: list[Any], on: Any = None, handle: int = 0) -> Coroutine[Any, Any, Any]:
+        if on is None and method in self.direct:
+            return self.call_table(self.table, method, returns, arguments, handle)
+        return super().call(client, method, returns, arguments, on, handle)
 
     async def settled(self, result: Any) -> Any:
         future = self.loop.future_of(result)
-        return result if future is None else await future
+        try:
+            return result if future is None else await future
+        finally:
+            del future, result  # with the traceback of a rejection, they would be a cycle for the garbage collector
 
     async def table_for(self, client: str, on: object) -> Table:
         if not self.connects and not isinstance(on, str):
@@ -77,11 +86,11 @@ class NodeStore(OpenStore):
 class Life:
     """A node from a start to its crash."""
 
-    def __init__(self, host: Host, kept: dict[Any, Any], is_alive: bool) -> None:
+    def __init__(self, host: Host) -> None:
         self.host = host
         self.network: Network = host.network
-        self.kept: dict[Any, Any] = kept
-        self.is_alive: bool = is_alive
+        self.kept: dict[Any, Any] = host.kept
+        self.is_alive: bool = False
         self.loop: NodeLoop = NodeLoop(self)
         self.store: NodeStore | None = None
         self.on_message: Callable[..., object] | None = None
@@ -111,13 +120,6 @@ class Life:
         return self.network.set_timer(self, whole, fire, repeats).cancel
 
 
-def _mix(x: int) -> int:
-    x &= _MASK
-    x = (x ^ x >> 16) * 0x21F0AAAD & _MASK
-    x = (x ^ x >> 15) * 0x735A2D97 & _MASK
-    return x ^ x >> 15
-
-
 class Host:
     """What outlasts the lives of a node."""
 
@@ -125,7 +127,7 @@ class Host:
         self.network = network
         self.id = number
         self.kept: dict[Any, Any] = {}  # for the next life
-        self.life = Life(self, {}, is_alive=False)
+        self.life = Life(self)
         self.inbox: list[tuple[int, int, Event]] = []
         self.is_paused = self.keeps_messages = False
         self.skew = self.copies = 0
@@ -139,7 +141,10 @@ class Host:
         network, nodes = self.network, self.network.nodes
         if is_synced:
             self.kept = copy_of(self.durable[1], "node.kept")
-        life = self.life = Life(self, self.kept, is_alive=True)
+        if self.life.loop.is_ending:
+            self.life = Life(self)
+        life = self.life
+        life.is_alive = True
         network.enter(life)
         table = nodes.start(Node(life, self.id, nodes.count))
         starting = life.loop.future_of(table)
@@ -204,10 +209,11 @@ class Host:
             self.drawn_at, self.draws = clock, 0
         a, b = clock & _MASK, self.id << 24 | self.draws
         self.draws += 1
-        a ^= _mix(b + self.network.seed)
-        b ^= _mix(a + 0x9E3779B9)
-        a ^= _mix(b + 0x3C6EF372)
-        b ^= _mix(a + 0xDAA66D2B)
+        for key in self.network.seed, 0x9E3779B9, 0x3C6EF372, 0xDAA66D2B:
+            x = b + key & _MASK
+            x = (x ^ x >> 16) * 0x21F0AAAD & _MASK
+            x = (x ^ x >> 15) * 0x735A2D97 & _MASK
+            a, b = b, a ^ x ^ x >> 15
         return a << 32 | b
 
     def random(self) -> float:
@@ -251,6 +257,7 @@ def globals_of(network: Network) -> Iterator[None]:
     random.seed(network.clock << 32 | network.seed)  # for `from random import random`, which no replacement reaches
     for host in network.hosts:
         host.life.loop.thread = threading.current_thread()
+    sys.set_asyncgen_hooks(network.note_generator, network.close_generator)
     network.enter(network.current)
     try:
         yield

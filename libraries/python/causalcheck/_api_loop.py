@@ -55,8 +55,9 @@ class NodeLoop(VirtualLoop):
     does not repeat. Here a task can wait to be awaited only while the task that created it runs, and something refers to it.
     """
 
+    __slots__ = ("creators", "life", "raised", "ready")  # for speed: each event reads them
     ns_per_s = 10**9  # an integer, so that whole milliseconds divide exactly
-    allows_threads = False
+    allows_threads = lists_tasks = False
 
     create_connection = create_server = create_datagram_endpoint = create_unix_connection = create_unix_server = _refusal("a socket")
     sock_connect = sock_accept = sock_recv = sock_recv_into = sock_recvfrom = sock_sendall = sock_sendto = _refusal("a socket")
@@ -90,7 +91,7 @@ class NodeLoop(VirtualLoop):
                 break
             for _ in range(len(ready)):
                 handle = ready.popleft()
-                if not handle.cancelled():
+                if not handle._cancelled:
                     handle._run()
                 del handle  # it may be the last reference to a task
         if ready and not self.is_spinning:

@@ -6,7 +6,6 @@ import asyncio
 import copy
 import functools
 import math
-import sys
 from collections import defaultdict
 from collections.abc import Callable
 from heapq import heappop, heappush
@@ -32,7 +31,7 @@ class Event:
     """Something for one node. The queue has it as (due, order of its scheduling, event)."""
 
     host: Host
-    is_cancelled = False
+    is_cancelled: bool
 
     def cancel(self) -> None:
         self.is_cancelled = True
@@ -40,15 +39,18 @@ class Event:
 
 class _Message(Event):
     def __init__(self, link: _Link, content: object, depth: int, sent: int) -> None:
-        self.host, self.link, self.connection, self.content, self.depth = link.to, link, link.known, content, depth
+        self.host, self.link, self.connection = link.to, link, link.known
+        self.content, self.depth = content, depth
         self.sent = sent  # the tick, if it is traced
+        self.is_cancelled = False
 
 
 class _Timer(Event):
     """Also the news of a connection, and the end of a sync. It ends with its life."""
 
     def __init__(self, life: Life, fire: Callable[[], object], period: int = 0) -> None:
-        self.host, self.life, self.fire, self.period = life.host, life, fire, period
+        self.host, self.life, self.fire = life.host, life, fire
+        self.period, self.is_cancelled = period, False
 
 
 class _Call(Event):
@@ -57,6 +59,7 @@ class _Call(Event):
     def __init__(self, number: int, host: Host, call: list[Any], tries: int, moves: int) -> None:
         self.number, self.host, self.call, self.tries = number, host, call, tries
         self.moves = moves  # of its client, when it was made
+        self.is_cancelled = False
 
 
 class _Rule:
@@ -89,6 +92,12 @@ def _at_once(result: Any, name: str) -> Any:
 class Network:
     """The nodes of one run."""
 
+    # Without slots, an object with over 30 attributes is slow to read.
+    __slots__ = ("awaited", "burst", "burst_at", "caller", "calls_made", "checks", "clock", "current", "deadline", "deepest", "depth", "finished",
+                 "has_begun", "has_syncs", "hosts", "left", "links", "longest", "loops_of_generators", "mark", "moved", "nodes", "noted", "open",
+                 "queue", "scheduled", "seed", "sends_by_depth", "shortest", "states", "tick", "tokens", "told", "traced", "traces", "until",
+                 "verdict")
+
     def __init__(self, nodes: Nodes, caller: _Caller, seed: int, traces: bool, mark: Callable[[str], None] | None = None) -> None:
         self.mark = mark
         self.nodes, self.caller, self.seed, self.traces = nodes, caller, seed, traces
@@ -108,6 +117,7 @@ class Network:
         self.finished: list[tuple[int, _Call, object, _Problem]] = []  # in the current event
         self.moved: dict[str, tuple[int, int]] = {}  # by client: its node, and how often it has moved
         self.tokens: dict[str, object] = {}
+        self.loops_of_generators: dict[int, NodeLoop] = {}  # by the id of an async generator
         self.states: list[object] = [None] * nodes.count
         self.checks = False  # whether inspections call the verb `invariant`
         self.has_syncs = self.has_begun = False
@@ -128,13 +138,13 @@ class Network:
         self.deadline = real_monotonic() + _DEADLINE_SHARE * deadline_ms / 1000
         NodeLoop.blocked_s = _DEADLINE_SHARE * deadline_ms / 1000
         with globals_of(self):
-            for name, *arguments in steps:
+            for step in steps:
                 if self.verdict:
                     break
-                if name != "run":
+                if step[0] != "run":
                     self.tick += 1
                     self.told["at"] += self.tick, self.clock
-                _STEPS[name](self, *arguments)
+                _STEPS[step[0]](self, *step[1:])
         told, self.told = self.told, _nothing_told()
         if "lost" in self.verdict:
             return {"outcome": "info", "text": self.verdict["lost"]}
@@ -154,7 +164,13 @@ class Network:
         self.current = life
         loop = active.loop = life.loop
         asyncio._set_running_loop(loop)
-        sys.set_asyncgen_hooks(None, loop.close_generator)
+
+    def note_generator(self, generator: object) -> None:
+        self.loops_of_generators[id(generator)] = self.current.loop
+
+    def close_generator(self, generator: object) -> None:
+        """The garbage collector may call this while another node runs."""
+        self.loops_of_generators.pop(id(generator)).close_generator(generator)
 
     def fail(self, host: Host, error: BaseException, kind: str = "") -> None:
         if "failure" not in self.verdict:
@@ -194,7 +210,8 @@ class Network:
         elif link.floor > self.clock:
             self._post(link.floor, message)
         else:
-            self._add(self.clock + 1, message)
+            self.scheduled += 1
+            heappush(self.queue, (self.clock + 1, self.scheduled, message))
         self.sends_by_depth[message.depth] += 1
         if message.depth >= _STORM_DEPTH:
             self.burst_at, self.burst = self.clock, self.burst + 1 if self.burst_at == self.clock else 1
@@ -240,18 +257,31 @@ class Network:
             due, _, event = entry
             if due > self.clock:
                 self.clock = due
-            if event.is_cancelled or (type(event) is _Timer and not event.life.is_alive):
+            # This is the hottest code. Each kind has its own lines, because Python adapts a line to one class.
+            if type(event) is _Timer:
+                life = event.life
+                if event.is_cancelled or not life.is_alive:
+                    continue
+            elif event.is_cancelled:
                 continue
-            host = event.host
-            if host.life.is_alive and not host.is_paused:
-                self._run_event(host.life, event)
-                if real_monotonic() > self.deadline and not verdict:
-                    self._give_up()
-            elif host.is_paused or (host.keeps_messages and type(event) is _Message):
-                host.inbox.append(entry)
-            elif type(event) is _Call:
-                self._end(event, None, ("rejected", f"n{host.id} is down"))
+            else:
+                life = event.host.life
+            if life.host.is_paused or not life.is_alive:
+                self._put_aside(entry)
+                continue
+            self._run_event(life, event)
+            if real_monotonic() > self.deadline and not verdict:
+                self._give_up()
         self.until = ""
+
+    def _put_aside(self, entry: tuple[int, int, Event]) -> None:
+        """For a node that is paused or down."""
+        event = entry[2]
+        host = event.host
+        if host.is_paused or (host.keeps_messages and type(event) is _Message):
+            host.inbox.append(entry)
+        elif type(event) is _Call:
+            self._end(event, None, ("rejected", f"n{host.id} is down"))
 
     def _give_up(self) -> None:
         """With slow handlers, a storm reaches the request's deadline before its limit."""
@@ -262,11 +292,15 @@ class Network:
             self.verdict["lost"] = "the handlers of the nodes return, but together they need longer than --call-timeout"
 
     def _run_event(self, life: Life, event: Any) -> None:
-        if life is not self.current or self.mark:
-            self.enter(life)
         loop, kind = life.loop, type(event)
+        if self.mark:
+            self.enter(life)
+        elif life is not self.current:  # as `enter`, without a call
+            self.current, active.loop = life, loop
+            asyncio._set_running_loop(loop)
         if kind is _Timer and event.period:
-            self._add(self.clock + event.period, event)
+            self.scheduled += 1
+            heappush(self.queue, (self.clock + event.period, self.scheduled, event))
         try:
             if kind is _Call:
                 self._make(life, event)
@@ -429,7 +463,7 @@ class Network:
                 problem = problem_of(error) if error is not None else ("skipped", "") if result is SKIPPED else ()
                 self.finished.append((call.number, call, None if problem else result, problem))
 
-        if call.moves != self._moves_of(call.call[0]):
+        if self.moved and call.moves != self._moves_of(call.call[0]):
             self.finished.append((call.number, call, None, ("failed", "its client has moved")))
         elif life.store:
             drive(life.store.call(*call.call), finish)

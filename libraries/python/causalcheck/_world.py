@@ -198,7 +198,8 @@ class Task(asyncio.Task):  # type: ignore[type-arg]
 
     def __init__(self, coroutine: Any, *, loop: Any, **options: Any) -> None:
         self.made_in = loop.tasks
-        loop.tasks[id(self)] = self
+        if loop.lists_tasks:
+            loop.tasks[id(self)] = self
         super().__init__(coroutine, loop=loop, **options)
 
     def __hash__(self) -> int:
@@ -209,6 +210,8 @@ class Task(asyncio.Task):  # type: ignore[type-arg]
 
 class OrderedLoop(asyncio.BaseEventLoop):
     """An event loop whose tasks are of the class Task."""
+
+    lists_tasks = True
 
     def __init__(self, *selector: selectors.BaseSelector) -> None:
         super().__init__(*selector)
@@ -301,7 +304,8 @@ class VirtualLoop(OrderedLoop):
 
 
 class _Active:
-    loop: VirtualLoop | None = None
+    def __init__(self) -> None:
+        self.loop: VirtualLoop | None = None
 
 
 active = _Active()
