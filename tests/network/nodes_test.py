@@ -4,6 +4,7 @@ import json
 import shlex
 import shutil
 
+from tests.network import event_loops_test
 from tests.program import FIND_ONLY, SOURCE, UNTIMED, ProgramTest
 
 HERE = SOURCE / "tests/network"
@@ -43,6 +44,27 @@ class Nodes(ProgramTest):
         }}, {{consistency: 'eventual'}}), {{disposable: true}});""")
         self.fuzz("'exec:node node.js'", 0, f"--faults crash {FIND_ONLY}")
         self.assertIn("the index is gone", self.fuzz("'exec:node node.js bug'", 1, f"--faults crash {FIND_ONLY}"))
+
+    def inspected(self, members, contract="{}"):
+        self.write("node.js", f"""console.error = () => {{}};
+          require('{SOURCE}/libraries/node/api').serve((env) => env.nodes(3, (node) => ({{get: String, {members}}}), {contract}));""")
+        steps = [["check", 0], ["crash", 2, False], event_loops_test.call(0, "A", "get", "a"), event_loops_test.run(9)]
+        return event_loops_test.Conformance.responses(self, ["node", str(self.folder / "node.js")], [[steps]])[0]
+
+    def test_only_an_invariant_that_finishes_alone_is_checked_after_events(self):
+        for first, broken in ("await 0", [0, "no"]), ("await node.sync()", None), ("node.send(1, 0)", None):
+            told = self.inspected(f"async invariant() {{ {first}; return 'no'; }}")
+            self.assertEqual((told.get("broken"), told.get("failure")), (broken, None), first)
+
+    def test_the_invariant_of_the_network_gets_copies_of_the_states(self):
+        told = self.inspected("get: () => (node.kept.n = 1), state: () => node.kept", "{invariant: (...both) => !both[0][0].n || JSON.stringify(both)}")
+        self.assertEqual(told["broken"], [0, '[[{"n":1},{},null],[{},{},null]]'])
+
+    def test_an_invariant_that_could_not_fail_is_refused(self):
+        for members, invariant, text in (("", "() => true", "needs the function state"), ("async state() {}", "() => true", "state has to return at once"),
+                                         ("state: () => 1", "async () => false", "invariant has to return at once")):
+            with self.assertRaisesRegex(AssertionError, text):
+                self.inspected(members, f"{{invariant: {invariant}}}")
 
     def test_a_dequeue_has_to_finish_after_a_restart(self):
         self.write("queue.js", f"""const {{serve, Rejected}} = require('{SOURCE}/libraries/node/api');

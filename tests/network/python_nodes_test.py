@@ -6,7 +6,7 @@ import textwrap
 
 from tests.network import event_loops_test
 from tests.network.event_loops_test import call, run
-from tests.program import SOURCE, ProgramTest
+from tests.program import FIND_ONLY, SOURCE, ProgramTest
 from tests.runners.journey import line_after
 
 HEAD = """import asyncio, collections, dataclasses, enum, random, threading, time
@@ -64,6 +64,64 @@ def test_register(env):
         return {"put": replica.put, "get": replica.get}
 
     return env.nodes(3, start, consistency="linearizable")
+"""
+# Each node gossips its rows, and acknowledges a write once it is on its disk. BUG plants a bug that one word of the contract shows.
+DURABLE = """import asyncio, os
+from causalcheck.api import serve
+
+BUG, WORDS = os.environ["BUG"], eval(os.environ["WORDS"])
+
+def start(node):
+    rows, durable, heard = node.kept.setdefault("rows", {}), {}, {}
+    durable.update(rows)
+    marks = {"ticks": 0, "is_tidy": True, "has_left": False}
+
+    def merge(into, news):
+        into.update({key: max(row, into.get(key, row)) for key, row in news.items()})
+
+    @node.on_message
+    def receive(sender, news):
+        heard[sender], marks["is_tidy"] = node.monotonic(), True
+        if news == "leave":
+            marks["has_left"] = True
+        else:
+            merge(rows, news)
+            if BUG != "no sync_now":
+                node.sync_now()
+            merge(durable, news)
+
+    def tick():
+        marks["ticks"] = 0 if BUG == "wraps" and marks["ticks"] == 2 else marks["ticks"] + 1
+        marks["is_tidy"] = BUG != "untidy"
+        node.after(1, lambda: marks.update(is_tidy=True))
+        for peer in node.peers:
+            node.send(peer, durable)
+
+    async def put(key, value):
+        while marks["has_left"] or (BUG == "needs all" and any(node.monotonic() - heard.get(peer, 0) > 2000 for peer in node.peers)):
+            await asyncio.sleep(1)
+        row = rows[key] = max(rows.values(), default=[0])[0] + 1, node.id, value
+        synced = node.sync()
+        if BUG != "no await":
+            await synced
+        merge(durable, {key: row})
+
+    def name(other):
+        assert other in range(3) and (BUG != "not itself" or other in node.peers)
+
+    async def invariant():
+        return marks["is_tidy"] or "it is untidy"
+
+    node.every(1000, tick)
+    ways = {"name": name} if "takes_node" in WORDS else None
+    if "removes_node" in WORDS:
+        ways = {"remove": lambda other: [node.send(one, "leave") for one in (range(3) if BUG == "removes all" else [other])]}
+    return {"put": put, "get": lambda key: durable.get(key, [None])[-1], "state": lambda: marks, "invariant": invariant, "maintain": ways}
+
+def never_falls(states, before):
+    return all(new["ticks"] >= old["ticks"] for new, old in zip(states, before) if new and old) or "a count fell"
+
+serve(lambda env: env.nodes(3, start, consistency="session", kept_needs_sync=True, invariant=never_falls, **WORDS), disposable=True)
 """
 
 
@@ -247,6 +305,11 @@ class Library(ProgramTest):
             return {"get": str, "connect": connect}
         """, GET, GET, run(50)), ["A"])
 
+    def test_only_an_invariant_that_finishes_alone_is_checked_after_events(self):
+        for first, broken in ("await asyncio.sleep(0)", [0, "no"]), ("await asyncio.sleep(0.001)", None), ("node.send(1, 0)", None):
+            told = self.told(f"async def invariant(): {first}; return 'no'\nreturn {{'get': str, 'invariant': invariant}}", ["check", 0], GET, run(9))
+            self.assertEqual((told.get("broken"), told.get("failure")), (broken, None), first)
+
     def test_mistakes_are_named(self):
         for mistake, text in (("node.send(3, 'm')", "send needs the id of a node, from 0 to 2, not 3"),
                               ("node.send('m', 1)", "not 'm'"), ("node.send(1, [threading.Lock()])", "a message has to be data"),
@@ -256,9 +319,39 @@ class Library(ProgramTest):
         self.assertIn("node.kept has to be data", failure[2])
         for body, arguments, text in (("pass", "3, start)", "has to return its table"), ("pass", "1, start)", "from 2 to 16"),
                                       ("return asyncio.sleep(1, {})", "3, start)", "cannot wait for time"),
+                                      ("return {}", "3, start, invariant=max)", "needs the function state"),
+                                      ("return {'state': node.sync}", "3, start)", "state has to return at once"),
+                                      ("return {'state': int}", "3, start, invariant=asyncio.sleep)", "invariant has to return at once"),
                                       ("return {}", "3, start), clock=True", "cannot be combined")):
             with self.assertRaisesRegex(AssertionError, text):
                 self.responses(body, [], f"import os; os.dup2(os.open(os.devnull, os.O_WRONLY), 2); serve(lambda env: env.nodes({arguments})")
+
+
+class Contract(ProgramTest):
+    def breaks(self, bugs, **words):
+        """`bugs` has a pattern for the failure of each. Without a bug the store holds."""
+        self.write("nodes.py", DURABLE)
+        self.env |= {"PYTHONPATH": str(SOURCE / "libraries/python"), "WORDS": repr(words)}
+        fuzz = f"causalcheck fuzz 'exec:python3 -B nodes.py' --jobs 1 --seed 1 {FIND_ONLY}"
+        self.sh(f"{fuzz} --runs 40", BUG="")
+        for bug, pattern in bugs.items():
+            with self.subTest(bug):
+                self.assertRegex(self.sh(f"{fuzz} --runs 3000", 1, BUG=bug), pattern)
+
+    def test_invariants(self):
+        self.breaks({"wraps": "(?s)(?=.*'ticks': 2).*a count fell", "untidy": "it is untidy"})
+
+    def test_kept_needs_sync(self):
+        self.breaks({"no await": "crash", "no sync_now": "crash"})
+
+    def test_tolerates(self):
+        self.breaks({"needs all": "does not finish"}, tolerates=1)
+
+    def test_takes_node(self):
+        self.breaks({"not itself": "AssertionError"}, takes_node=["name"])
+
+    def test_removes_node(self):
+        self.breaks({"removes all": "does not finish"}, removes_node=["remove"])
 
 
 class UnderPytest(ProgramTest):
