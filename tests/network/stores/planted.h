@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-/// Whether the environment variable BUG names this bug of bugs.txt.
+/// Whether the environment variable BUG names this bug of bugs.txt or extended_bugs.txt.
 inline bool is_planted(std::string_view name) {
   static const std::string planted = [] {
     const char* value = std::getenv("BUG");

@@ -13,6 +13,8 @@
 #include <variant>
 
 #include "adapters/folder/store_test.h"
+#include "tests/network/stores/disk.h"
+#include "tests/network/stores/extended.h"
 #include "tests/network/stores/planted.h"
 
 namespace {
@@ -30,6 +32,7 @@ struct Version {
 };
 
 bool is_newer(const Version& a, const Version& b) {
+  if (is_planted("tag-without-writer")) return a.counter > b.counter;
   return std::tie(a.counter, a.writer) > std::tie(b.counter, b.writer);
 }
 
@@ -72,7 +75,8 @@ struct Call {
 
 class Replica {
  public:
-  explicit Replica(causalcheck::Node<Message>& node) : node_(node), kept_(node.kept<Kept>()) {
+  Replica(causalcheck::Node<Message>& node, bool is_extended)
+      : node_(node), kept_(node.kept<Kept>()), disk_(node, is_extended) {
     if (is_planted("request-ids-restart")) kept_.last_request = 0;
   }
 
@@ -83,8 +87,9 @@ class Replica {
     begin(key, std::nullopt, std::move(done));
   }
 
-  void resend() const {
-    for (const auto& [request, call] : calls_) ask(request, call);
+  void resend() {
+    for (const auto& [request, call] : calls_)
+      ask(request, call, is_planted("resend-to-first-peer"));
   }
 
   void receive(int from, const Query& query) {
@@ -94,7 +99,7 @@ class Replica {
   void receive(int from, const Store& store) {
     if (is_planted("late-store-overwrites")) kept_.data[store.key] = store.version;
     keep(store.key, store.version);
-    node_.send(from, Ack{store.request});
+    disk_.send(from, Ack{store.request}, is_planted("ack-before-sync"));
   }
 
   void receive(int from, const Reply& reply) {
@@ -121,6 +126,7 @@ class Replica {
   void begin(const std::string& key, const std::optional<std::string>& value,
              causalcheck::Done done) {
     const int request = ++kept_.last_request;
+    disk_.mark_changed();
     Call call{key, value, std::move(done), kept_.data[key], {node_.id()}};
     ask(request, calls_.emplace(request, std::move(call)).first->second);
   }
@@ -131,7 +137,8 @@ class Replica {
       const Version& own = kept_.data[call.key];
       if (is_newer(own, call.version) && !is_planted("tag-reused")) call.version = own;
       call.version = {call.version.counter + 1, node_.id(), call.to_write};
-    } else if (is_planted("no-write-back")) {
+    } else if (is_planted("no-write-back") || (is_planted("own-copy-skips-write-back") &&
+                                               !is_newer(call.version, kept_.data[call.key]))) {
       finish(request);
       return;
     }
@@ -141,20 +148,24 @@ class Replica {
     ask(request, call);
   }
 
-  void ask(int request, const Call& call) const {
+  void ask(int request, const Call& call, bool only_one = false) {
     for (const int peer : node_.peers()) {
       if (call.answered.contains(peer)) continue;
       if (call.storing) {
-        node_.send(peer, Store{request, call.key, call.version});
+        disk_.send(peer, Store{request, call.key, call.version},
+                   is_planted("store-before-own-sync"));
       } else {
-        node_.send(peer, Query{request, call.key});
+        disk_.send(peer, Query{request, call.key});
       }
+      if (only_one) return;
     }
   }
 
   void keep(const std::string& key, const Version& version) {
     Version& own = kept_.data[key];
-    if (is_newer(version, own)) own = version;
+    if (!is_newer(version, own)) return;
+    own = version;
+    disk_.mark_changed();
   }
 
   void finish(int request) {
@@ -168,24 +179,37 @@ class Replica {
 
   causalcheck::Node<Message>& node_;
   Kept& kept_;
+  NodeDisk<Message> disk_;
   std::map<int, Call> calls_{};
 };
 
+template <bool kIsExtended>
 auto start(causalcheck::Node<Message>& node) {
-  const auto replica = std::make_shared<Replica>(node);
+  const auto replica = std::make_shared<Replica>(node, kIsExtended);
   node.on_message([replica](int from, const Message& message) {
+    ++messages_received;
     std::visit([&](const auto& body) { replica->receive(from, body); }, message);
   });
   node.every(kResendPeriod, [replica] { replica->resend(); });
-  return causalcheck::verbs(replica)
-      .put(&Replica::put)
-      .get(&Replica::get)
-      .contract("consistency", "linearizable");
+  auto table = causalcheck::verbs(replica)
+                   .put(&Replica::put)
+                   .get(&Replica::get)
+                   .contract("consistency", "linearizable");
+  if (kIsExtended) table.contract("kept_needs_sync", true).contract("tolerates", 1);
+  return table;
 }
 
 }  // namespace quorum_store
 }  // namespace
 
 CAUSALCHECK_STORE(Quorum, Holds, {.disposable = true}) {
-  return causalcheck::nodes<quorum_store::Message>(quorum_store::kNodes, quorum_store::start);
+  return causalcheck::nodes<quorum_store::Message>(quorum_store::kNodes,
+                                                   quorum_store::start<false>);
+}
+
+TEST(Quorum, Extended) {
+  expect_extended_holds([](causalcheck::ApiEnvironment&) {
+    return causalcheck::nodes<quorum_store::Message>(quorum_store::kNodes,
+                                                     quorum_store::start<true>);
+  });
 }
