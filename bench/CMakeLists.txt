@@ -67,10 +67,15 @@ else()
 endif()
 
 # For scripts/network-benchmark.
+set(plain_sources network/plain/cluster.cc network/plain/cluster.h network/plain/simulator.cc)
 if(TARGET causalcheck::store_test)
   causalcheck_add_program(NAME network_store SOURCES network/store.cc DEPS causalcheck::store_test GTest::gtest_main)
+  set(stores ${PROJECT_SOURCE_DIR}/tests/network/stores)
+  causalcheck_add_program(NAME plain_simulator
+    SOURCES ${plain_sources} ${stores}/causal.cc ${stores}/quorum.cc ${stores}/raft.cc
+    DEPS causalcheck::checker fmt::fmt GTest::gtest_main)
 else()
-  _causalcheck_name_files(network/store.cc)
+  _causalcheck_name_files(network/store.cc ${plain_sources})
 endif()
 
 # For scripts/engine-benchmark.

@@ -1,5 +1,5 @@
 # Nodes on a simulated network. The tests run programs, which gain nothing from a sanitizer in the harness.
-set(store_files stores/causal.cc stores/planted.h stores/quorum.cc stores/raft.cc)
+set(store_files stores/causal.cc stores/disk.h stores/extended.h stores/planted.h stores/quorum.cc stores/raft.cc)
 _causalcheck_name_files(failing_nodes.cc gossip.cc ${store_files})
 if(CAUSALCHECK_SANITIZE OR NOT TARGET causalcheck::store_test)
   return()

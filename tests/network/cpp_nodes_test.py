@@ -13,8 +13,13 @@ SEED = "CAUSALCHECK_SEED=1 CAUSALCHECK_TIME=20m"
 
 class PlantedBugs(ProgramTest):
     def test_the_correct_stores_hold(self):
-        said = self.sh(f"{SEED} CAUSALCHECK_RUNS=1000 {os.environ['NETWORK_STORES']}")
+        said = self.sh(f"{SEED} CAUSALCHECK_RUNS=1000 {os.environ['NETWORK_STORES']} --gtest_filter=*.Holds")
         self.assertEqual(said.count("holds in 1,000 runs"), 3, said)
+        self.assertNotIn("does not repeat", said)
+
+    def test_the_extended_stores_hold(self):
+        said = self.sh(f"{SEED} CAUSALCHECK_RUNS=200 {os.environ['NETWORK_STORES']} --gtest_filter=*.Extended")
+        self.assertEqual(said.count("holds in 200 runs"), 3, said)
         self.assertNotIn("does not repeat", said)
 
     def test_each_bug_is_found_and_replays(self):

@@ -454,7 +454,6 @@ auto start(causalcheck::Node<Message>& node) {
   return table.maintain(&Replica::take_snapshot, "snapshot")
       .maintain(&Replica::add, "add")
       .maintain(&Replica::remove, "remove")
-      .contract("takes_node", {"add"})
       .contract("removes_node", {"remove"})
       .contract("kept_needs_sync", true)
       .contract("tolerates", 1);
