@@ -9,6 +9,7 @@ import subprocess
 
 from tests.compiled import BUILD, ENV, built
 from tests.network import event_loops_test
+from tests.network.compiled_nodes import SharedTests
 from tests.program import FIND_ONLY, SOURCE, UNTIMED, ProgramTest
 
 STORES = "tests/network/go"
@@ -47,7 +48,12 @@ class GoTest(ProgramTest):
         conformance.agrees(list(program))
 
 
-class LockStep(GoTest):
+class LockStep(GoTest, SharedTests):
+    FAILED, PRINTS = 1, "TestPrints"
+
+    def store(self, name: str) -> str:
+        return self.command("TestFutures" if name == "quorum" else f"Test{name.title()}") + " -test.v"
+
     def command(self, test: str = "TestFutures") -> str:
         return shlex.join([built(STORES, tests=True), f"-test.run={test}"])
 
@@ -100,6 +106,12 @@ class Bubble(GoTest):
         self.holds(command)
         self.assertIn(" breaks: ", self.fails(command, BUG="forget"))
         self.assertRegex(self.fails(command, BUG="panic"), r"(?s) breaks: .*cannot store.*quorum_test.go:\d+")
+
+    def test_a_verb_waits_for_its_sync(self) -> None:
+        self.use_flags(f"{FIND_ONLY} --faults=crash")
+        command = f"BUBBLE=1 {self.built(STORES)} -test.run=TestPrimary"
+        self.holds(command)
+        self.assertIn(" breaks: ", self.fails(command, BUG="early"))
 
     def test_the_limits_of_a_bubble_accuse_no_store(self) -> None:
         command = f"{self.built(STORES)} -test.run=TestChannels"

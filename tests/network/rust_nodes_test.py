@@ -7,13 +7,16 @@ import shutil
 
 from tests.compiled import ENV, built
 from tests.network import event_loops_test
+from tests.network.compiled_nodes import SharedTests
 from tests.program import FIND_ONLY, SOURCE, ProgramTest
 
 CASES = "tests/network/rust/cases"
 FAILED = 101
 
 
-class Rust(ProgramTest):
+class Rust(ProgramTest, SharedTests):
+    FAILED, PRINTS = FAILED, "cases::prints"
+
     def setUp(self) -> None:
         super().setUp()
         self.needs(shutil.which("cargo"), "cargo")
@@ -24,8 +27,11 @@ class Rust(ProgramTest):
         self.write("program", f'#!/bin/sh\nshift; exec causalcheck test {flags} --jobs 1 --out {self.folder}/out "$@"')
         (self.folder / "program").chmod(0o700)
 
+    def store(self, name: str) -> str:
+        return shlex.join([built(CASES, tests=True), "--nocapture", "--test-threads=2", "--exact", name])
+
     def check(self, case: str, bug: str = "") -> str:
-        command = shlex.join([built(CASES, tests=True), "--nocapture", "--test-threads=2", "--exact", case])
+        command = self.store(case)
         return self.sh(command, FAILED, BUG=bug, CAUSALCHECK_RUNS="3000") if bug else self.sh(command)
 
     def test_the_traces_are_those_of_the_reference(self) -> None:
@@ -68,5 +74,6 @@ class Rust(ProgramTest):
 
     def test_mistakes_are_explained(self) -> None:
         for bug, advice in {"count": "from 2 to 16, not 1", "clock": "cannot be combined", "id": "from 0 to 2, not 3",
+                            "way": "maintain_node belongs in", "stateless": "call Node::state",
                             "guard": "drop the guard of kept_mut before send", "with": "with is for the verbs of other tables"}.items():
             self.assertIn(advice, self.check("mistake", bug))

@@ -58,7 +58,7 @@ func (r *replica) receive(from int, m exchange) {
 		if open.voters[from] = true; open.newest.isBefore(m.cell) {
 			open.newest = m.cell
 		}
-		if len(open.voters) == 2 {
+		if len(open.voters) == 3 || (len(open.voters) == 2 && bug != "unanimous") {
 			delete(r.rounds, m.round)
 			open.resolve(open.newest)
 		}
@@ -162,6 +162,27 @@ func (r *replica) get(key string) (string, bool, error) {
 	return newest.value, newest.version > 0, nil
 }
 
+// addMembership lets a node retire. It still votes then, but its own calls never end.
+func (r *replica) addMembership(table *cc.Strings) {
+	r.ask = func(m exchange) cell { // its test loses no message, and ten minutes of resending would be slow
+		newest := cc.NewFuture[cell](r)
+		r.begin(m, newest.Resolve)()
+		return newest.Wait()
+	}
+	table.Ways = map[string]cc.Strings{"retire": {MaintainNode: func(id int) error {
+		if id != r.ID {
+			return cc.ErrRejected
+		}
+		r.ask = func(exchange) cell { return cc.NewFuture[cell](r).Wait() }
+		return nil
+	}}}
+	if table.Contract.Tolerates = 1; bug == "retired" {
+		table.Contract.TakesNode = []string{"retire"}
+	} else {
+		table.Contract.RemovesNode = []string{"retire"}
+	}
+}
+
 func checkQuorum(t *testing.T, options cc.Options, ask func(*replica, exchange) cell) {
 	cc.Check(t, options, func(env *cc.Env) (cc.Strings, error) {
 		return cc.Nodes(env, 3, func(node *cc.Node[exchange, cells]) (cc.Strings, error) {
@@ -177,7 +198,11 @@ func checkQuorum(t *testing.T, options cc.Options, ask func(*replica, exchange) 
 			if bug == "fatal" {
 				node.After(2*time.Millisecond, func() { t.Fatal("two leaders") })
 			}
-			return cc.Strings{Put: r.put, Get: r.get, Contract: cc.Contract{Consistency: "linearizable"}}, nil
+			table := cc.Strings{Put: r.put, Get: r.get, Contract: cc.Contract{Consistency: "linearizable"}}
+			if os.Getenv("MEMBERS") != "" {
+				r.addMembership(&table)
+			}
+			return table, nil
 		})
 	})
 }

@@ -47,16 +47,29 @@ struct Round {
 struct Register {
     node: Node<Register, Message, Disk>,
     calls: u64,
+    /// It still votes then, but its own calls never end.
+    is_retired: bool,
     rounds: BTreeMap<Request, Round>,
 }
 
 impl Register {
     fn begin(&mut self, key: &str, goal: Goal) -> Result {
         assert!(!(bug("verb") && self.node.kept().starts > 1), "cannot recover");
+        if self.is_retired {
+            return Ok(());
+        }
         self.calls += 1;
         let request = (self.node.id(), self.node.kept().starts, self.calls);
         self.rounds.insert(request, Round { key: key.into(), goal, chosen: None, told: BTreeMap::new() });
         self.ask(request);
+        Ok(())
+    }
+
+    fn retire(&mut self, id: usize) -> Result {
+        if id != self.node.id() {
+            return Err(Rejected("ask that node".into()).into());
+        }
+        self.is_retired = true;
         Ok(())
     }
 
@@ -80,7 +93,7 @@ impl Register {
             Message::Tell(request, is_write, version) => {
                 if let Some(round) = self.rounds.get_mut(&request).filter(|round| round.chosen.is_some() == is_write) {
                     round.told.insert(from, version);
-                    if round.told.len() == if bug("quorum") { 1 } else { 2 } {
+                    if round.told.len() == if bug("quorum") { 1 } else { 2 + usize::from(bug("unanimous")) } {
                         self.advance(request);
                     }
                 }
@@ -112,9 +125,18 @@ fn quorum() {
         env.nodes(3, |mut node: Node<Register, Message, Disk>| {
             node.kept_mut().starts += 1;
             node.on_message(Register::receive);
-            node.every(Duration::from_millis(50), |register| register.rounds.keys().for_each(|request| register.ask(*request)));
-            let register = Register { node, calls: 0, rounds: BTreeMap::new() };
-            Ok(Table::exclusive(register).text().contract(linearizable()).later(|table| {
+            let resending = node
+                .every(Duration::from_millis(50), |register| register.rounds.keys().for_each(|request| register.ask(*request)));
+            let register = Register { node, calls: 0, is_retired: false, rounds: BTreeMap::new() };
+            let mut table = Table::exclusive(register).text().contract(linearizable());
+            if std::env::var("MEMBERS").is_ok() {
+                resending.cancel(); // this test loses no message, and ten minutes of it would be slow
+                let listing = if bug("retired") { Contract::takes_node } else { Contract::removes_node };
+                table = table
+                    .contract(listing(linearizable().tolerates(1), &["retire"]))
+                    .way("retire", |table| table.maintain_node(Register::retire));
+            }
+            Ok(table.later(|table| {
                 table
                     .put(|register, key, value, answer| register.begin(key, Goal::Put(value.into(), answer)))
                     .get(|register, key, answer| register.begin(key, Goal::Get(answer)))
@@ -230,7 +252,102 @@ fn mistake() {
             if bug("with") {
                 node.with(|()| ());
             }
-            Ok(Table::exclusive(()).put(|(), _, _| Ok(())).get(|(), _| Ok(None::<String>)))
+            let contract = if bug("way") { linearizable().takes_node(&["add"]) } else { linearizable() };
+            Ok(Table::exclusive(()).contract(contract).put(|(), _, _| Ok(())).get(|(), _| Ok(None::<String>)))
+        })
+        .map(|nodes| if bug("stateless") { nodes.invariant(count_grows) } else { nodes })
+    });
+}
+
+/// Node 0 has all data on its disk. The other nodes reject their calls.
+struct Durable {
+    node: Node<Durable, (), BTreeMap<String, String>>,
+    writes: usize,
+    is_torn: bool,
+}
+
+#[derive(Debug)]
+struct State {
+    writes: usize,
+}
+
+impl Durable {
+    fn lead(&self) -> Result {
+        (self.node.id() == 0).then_some(()).ok_or_else(|| Rejected("not the primary".into()).into())
+    }
+
+    fn put(&mut self, key: &str, value: &str, answer: Answer) -> Result {
+        self.lead()?;
+        self.node.kept_mut().insert(key.into(), value.into());
+        self.writes = if bug("recount") { 1 - self.writes } else { self.writes + 1 };
+        if bug("early") {
+            self.node.sync(|_| ());
+            answer.ok(());
+        } else {
+            self.node.sync(|_| answer.ok(()));
+        }
+        Ok(())
+    }
+
+    fn get(&mut self, key: &str) -> Result<Option<String>> {
+        self.lead()?;
+        if !bug("dirty") {
+            self.node.sync_now();
+        }
+        Ok(self.node.kept().get(key).cloned())
+    }
+}
+
+fn count_grows(after: &[Option<&State>], before: &[Option<&State>]) -> Result {
+    match (after[0], before[0]) {
+        (Some(after), Some(before)) if after.writes < before.writes => Err("the count went back".into()),
+        _ => Ok(()),
+    }
+}
+
+#[test]
+fn primary() {
+    Test::new().disposable().check(|env| {
+        let nodes = env.nodes(2, |node| {
+            node.state(|own: &Durable| State { writes: own.writes });
+            node.after(Duration::from_millis(5), |own| own.is_torn = bug("torn"));
+            node.after(Duration::from_millis(5), |own| own.is_torn = false);
+            Ok(Table::exclusive(Durable { node, writes: 0, is_torn: false })
+                .text()
+                .contract(linearizable().kept_needs_sync(true))
+                .later(|table| table.put(Durable::put))
+                .get(Durable::get)
+                .invariant(|own| if own.is_torn { Err("the index is torn".into()) } else { Ok(()) }))
+        });
+        Ok(nodes?.invariant(count_grows))
+    });
+}
+
+#[test]
+fn prints() {
+    let open = || {
+        println!("opens");
+        Ok(Table::exclusive(())
+            .text()
+            .contract(linearizable())
+            .put(|(), key, _| {
+                print!("puts {key}");
+                Ok(())
+            })
+            .get(|(), key| {
+                eprintln!("gets {key}");
+                Ok(None::<String>)
+            }))
+    };
+    if std::env::var("NODES").unwrap_or_default().is_empty() {
+        return Test::new().disposable().check(|_| open());
+    }
+    Test::new().disposable().check(|env| {
+        env.nodes(2, move |node: Node<(), ()>| {
+            if node.id() == 1 {
+                node.clone().after(Duration::from_millis(7), move |()| println!("wakes at {:?}", node.monotonic()));
+            }
+            open()
         })
     });
 }
