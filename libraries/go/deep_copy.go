@@ -24,8 +24,18 @@ func deepCopy(pointer any) (any, error) {
 func deepen(pointer any) (any, error) {
 	c := lockCopier()
 	defer c.lock.Unlock()
-	c.detach(c.planFor(reflect.TypeOf(pointer).Elem()), reflect.ValueOf(pointer).UnsafePointer())
+	if t := reflect.TypeOf(pointer); c.latest == nil || c.latest.of != t {
+		c.latest = c.planFor(t)
+	}
+	c.detach(c.elemOf(c.latest), reflect.ValueOf(pointer).UnsafePointer())
 	return pointer, c.err
+}
+
+// isPlain reports whether an assignment copies all of a T.
+func isPlain[T any]() bool {
+	c := lockCopier()
+	defer c.lock.Unlock()
+	return c.planFor(reflect.TypeOf((*T)(nil)).Elem()).isPlain
 }
 
 // copyPlan says what a shallow copy of a type still needs.
@@ -33,11 +43,12 @@ type copyPlan struct {
 	of       reflect.Type
 	kind     reflect.Kind
 	size     uintptr
-	isPlain  bool        // nothing
-	isNumber bool        // nothing, and it holds no address
-	isReset  bool        // to be set to zero
-	fields   []fieldPlan // of a struct: those that are not plain
-	elem     *copyPlan   // found at its first use, since a type may refer to itself
+	isPlain  bool          // nothing
+	isNumber bool          // nothing, and it holds no address
+	isReset  bool          // to be set to zero
+	fields   []fieldPlan   // of a struct: those that are not plain
+	view     reflect.Value // of a slice: a variable, because reflect.NewAt has to look up a type
+	elem     *copyPlan     // found at its first use, since a type may refer to itself
 }
 
 type fieldPlan struct {
@@ -66,8 +77,9 @@ type knownCopy struct {
 }
 
 type copier struct {
-	lock  sync.Mutex
-	plans map[reflect.Type]*copyPlan
+	lock   sync.Mutex
+	plans  map[reflect.Type]*copyPlan
+	latest *copyPlan // of the argument of deepen
 
 	// The pointers and maps of the current value.
 	first []knownCopy
@@ -102,7 +114,9 @@ func (c *copier) planFor(t reflect.Type) *copyPlan {
 		plan.isPlain = t.Len() == 0 || c.elemOf(plan).isPlain
 	case reflect.Pointer:
 		plan.isPlain = sharedTypes[t]
-	case reflect.Slice, reflect.Map, reflect.Interface, reflect.Chan, reflect.Func, reflect.UnsafePointer:
+	case reflect.Slice:
+		plan.view = reflect.New(t)
+	case reflect.Map, reflect.Interface, reflect.Chan, reflect.Func, reflect.UnsafePointer:
 	default:
 		plan.isPlain, plan.isNumber = true, plan.kind != reflect.String
 	}
@@ -164,7 +178,8 @@ func (c *copier) detachSlice(plan *copyPlan, at unsafe.Pointer) {
 		slice.first = copyOfNumbers(slice.first, uintptr(slice.length)*elem.size)
 	default:
 		copied := reflect.MakeSlice(plan.of, slice.length, slice.length)
-		reflect.Copy(copied, plan.valueAt(at))
+		*(*sliceHeader)(plan.view.UnsafePointer()) = *slice
+		reflect.Copy(copied, plan.view.Elem())
 		slice.first = copied.UnsafePointer()
 		c.detachElements(elem, slice.first, slice.length)
 	}

@@ -20,6 +20,7 @@ type network struct {
 	described description // the first table of node 0
 	links     [][]link
 	queue     eventQueue
+	spare     []*event // messages that have been received, to be used again
 
 	clock, tick  int64
 	until        condition
@@ -36,7 +37,9 @@ type network struct {
 	moved     map[string]whereabouts
 	tokens    registry[string, string]
 
-	states, statesBefore []any // pointers, by node
+	states, statesBefore []any        // pointers, by node
+	inspected            []*nodeState // nil once their states have been read
+	boundReadStates      func()       // saves an allocation for each event
 	checksVerb           bool
 	noted                int
 
@@ -78,11 +81,18 @@ func (r *networkResponse) clearLists() {
 // The nodes take turns anyway. On one thread a turn costs less, and the goroutines of a bubble mostly keep their order.
 var useOneThread sync.Once
 
+// The collector runs when the heap has doubled. The heap of a run is tiny, so this makes that rarer. Its pages are never touched.
+var ballast []byte
+
 // startNetwork starts the nodes of env, and returns the first error of a start.
 func startNetwork(env *Env, test supervisor, inBubble bool) (*network, error) {
-	useOneThread.Do(func() { runtime.GOMAXPROCS(1) })
+	useOneThread.Do(func() {
+		runtime.GOMAXPROCS(1)
+		ballast = make([]byte, 8<<20)
+	})
 	n := &network{env: env, test: test, moved: map[string]whereabouts{}}
 	n.told.clearLists()
+	n.boundReadStates = n.readStates
 	n.states, n.statesBefore = make([]any, env.nodes.count), make([]any, env.nodes.count)
 	for id := 0; id < env.nodes.count; id++ {
 		empty := disk{syncMillis: 1, durable: keptCopy{kept: env.nodes.newKept()}}
@@ -240,9 +250,10 @@ func (n *network) step(step Args) {
 func (n *network) run(end int64, until condition) {
 	for n.until = until; !n.isOver() && !n.isMet(); n.endFinished() {
 		if e := n.queue.takeDue(n.clock); e != nil {
+			node := e.node
 			n.runEvent(e)
 			if n.isLate.Load() && !n.isOver() {
-				n.giveUp(e.node)
+				n.giveUp(node)
 			}
 		} else if n.clock < end {
 			n.scheduler.advance(n.queue.nextDue(end))
@@ -290,7 +301,9 @@ func (n *network) runEvent(e *event) {
 		n.scheduler.handle(l, e.fire)
 	}
 	n.settle(node)
-	n.depth = 0
+	if n.depth = 0; e.link != nil && !e.isDelayed {
+		n.spare = append(n.spare, e)
+	}
 	n.endFinished()
 	n.inspect(node)
 }

@@ -28,13 +28,24 @@ type rule struct {
 	hasHit       bool
 }
 
-// send gets a pointer to a shallow copy of the message.
-func (l *life) send(to int, message any) {
+// spareMessage returns an event for send. If it has been used before, it has room for a message.
+func (n *network) spareMessage() (e *event) {
+	n.lock.Lock()
+	defer n.lock.Unlock()
+	if last := len(n.spare) - 1; last >= 0 {
+		e, n.spare = n.spare[last], n.spare[:last]
+		return e
+	}
+	return &event{}
+}
+
+// send gets an event with a shallow copy of the message.
+func (l *life) send(to int, e *event) {
 	n := l.network
 	if to < 0 || to >= len(n.nodes) {
 		panic(fmt.Sprintf("Send needs the ID of a node, from 0 to %d, not %d", len(n.nodes)-1, to))
 	}
-	e := event{node: n.nodes[to], link: &n.links[l.node.id][to], peer: l.node.id, message: copiedMessage(deepen(message))}
+	*e = event{node: n.nodes[to], link: &n.links[l.node.id][to], peer: l.node.id, message: copiedMessage(deepen(e.message))}
 	text := ""
 	if n.env.traces { // String methods are the user's code, so this comes before the lock
 		text = textOf(e.message)
@@ -51,7 +62,7 @@ func (l *life) send(to int, message any) {
 		n.traced, e.sent = n.traced+1, n.tick
 		n.told.Sends = append(n.told.Sends, []any{n.tick, n.clock, e.peer, to, e.link.fault(), text})
 	}
-	n.route(&e)
+	n.route(e)
 	for len(n.sendsByDepth) <= e.depth {
 		n.sendsByDepth = append(n.sendsByDepth, 0)
 	}
@@ -114,7 +125,7 @@ func (n *network) route(e *event) {
 func (n *network) post(e *event, due int64) {
 	e.due = due
 	if n.queue.add(e); due > n.clock+1 {
-		e.link.delayed = append(e.link.delayed, e)
+		e.isDelayed, e.link.delayed = true, append(e.link.delayed, e)
 	}
 }
 
@@ -154,8 +165,9 @@ func (n *network) receive(e *event) {
 	if n.until.what == "receipt" && n.until.subject == e.node.id {
 		n.until.left--
 	}
-	if handler := e.node.life.onMessage; handler != nil {
-		n.scheduler.handle(e.node.life, func() { handler(e.peer, e.message) })
+	if l := e.node.life; l.onMessage != nil {
+		l.received = e
+		n.scheduler.handle(l, l.onMessage)
 	}
 }
 

@@ -164,7 +164,7 @@ func TestAnInvariantSeesCopiesOfTheStates(t *testing.T) {
 				return nil
 			})
 			if inBubble {
-				time.AfterFunc(time.Millisecond, func() { terms[0]-- })
+				time.AfterFunc(time.Millisecond, func() { node.Go(func() { terms[0]-- }) })
 			} else {
 				node.After(time.Millisecond, func() { terms[0]-- })
 			}

@@ -63,12 +63,22 @@ type AnyNode interface{ ownLife() *life }
 func (n *Node[M, S]) ownLife() *life { return n.life }
 
 // Send sends a copy of message, and never waits. A node may send to itself.
-func (n *Node[M, S]) Send(to int, message M) { n.life.send(to, &message) }
+func (n *Node[M, S]) Send(to int, message M) {
+	e := n.life.network.spareMessage()
+	if e.message == nil {
+		e.message = new(M)
+	}
+	*e.message.(*M) = message
+	n.life.send(to, e)
+}
 
 // OnMessage sets the handler of messages. Like a timer, it cannot wait, but it can call Go.
 func (n *Node[M, S]) OnMessage(handler func(from int, message M)) {
 	defer n.life.enter().Unlock()
-	n.life.onMessage = func(from int, message any) { handler(from, *message.(*M)) }
+	n.life.onMessage = func() {
+		e := n.life.received
+		handler(e.peer, *e.message.(*M))
+	}
 }
 
 // OnConnect sets the handler for a new connection to peer, if Contract.Links is "tcp". What was sent to peer before may be lost.

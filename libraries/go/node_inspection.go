@@ -10,10 +10,13 @@ import (
 // OfferState sets the function that returns a little plain data about node, such as its role and term. It must change nothing,
 // and cannot wait for time or for a message. A failure prints each change of the state.
 func OfferState[T any](node AnyNode, state func() T) {
-	l := node.ownLife()
+	l, needsCopy := node.ownLife(), !isPlain[T]()
 	defer l.enter().Unlock()
 	l.state = func() any {
 		shallow := state()
+		if !needsCopy {
+			return &shallow
+		}
 		copied, err := deepen(&shallow)
 		if err != nil {
 			panic("the state " + err.Error())
@@ -32,7 +35,14 @@ func NetworkInvariant[T any](env *Env, check func(after, before []*T) error) {
 		}
 		return own
 	}
-	env.invariants = append(env.invariants, func(after, before []any) error { return check(mapped(after, typed), mapped(before, typed)) })
+	env.invariants = append(env.invariants, func(after, before []any) error {
+		count := len(after)
+		both := make([]*T, 2*count)
+		for id := range after {
+			both[id], both[count+id] = typed(after[id]), typed(before[id])
+		}
+		return check(both[:count:count], both[count:])
+	})
 }
 
 func (n *network) note(node *nodeState, kind, text string) {
@@ -45,10 +55,8 @@ func (n *network) note(node *nodeState, kind, text string) {
 func (n *network) mayInspect(node *nodeState) bool { return node.life.isAlive && !n.isOver() }
 
 func (n *network) inspect(node *nodeState) {
-	if node.life.state != nil {
-		copy(n.statesBefore, n.states)
-		n.readState(node)
-		n.checkStates(node)
+	if node.life.state != nil && n.mayInspect(node) {
+		n.ask(node, n.nodes[node.id:node.id+1])
 	}
 	for _, way := range node.life.invariants {
 		if n.checksVerb && n.openCalls == 0 && n.mayInspect(node) {
@@ -57,68 +65,58 @@ func (n *network) inspect(node *nodeState) {
 	}
 }
 
+// ask runs readStates on behalf of node.
+func (n *network) ask(node *nodeState, nodes []*nodeState) {
+	n.inspected = nodes
+	n.scheduler.handle(node.life, n.boundReadStates)
+	if n.settle(node); n.inspected != nil && !n.isOver() {
+		n.lost = "the functions of OfferState and NetworkInvariant cannot wait for time or for a message"
+	}
+}
+
 // inspectAll is for a bubble, where the timers of any node may have changed its state without an event.
 func (n *network) inspectAll() {
-	copy(n.statesBefore, n.states)
 	for _, node := range n.nodes {
-		n.readState(node)
-	}
-	for id, node := range n.nodes {
-		if !reflect.DeepEqual(n.states[id], n.statesBefore[id]) {
-			n.checkStates(node)
+		if node.life.state != nil && n.mayInspect(node) {
+			n.ask(node, n.nodes)
 			return
 		}
 	}
 }
 
-// ask runs the user's code, and reports whether the run goes on with its result.
-func (n *network) ask(node *nodeState, code func()) bool {
-	if !n.mayInspect(node) {
-		return false
-	}
-	hasReturned := false
-	n.scheduler.handle(node.life, func() {
-		code()
-		hasReturned = true
-	})
-	if n.settle(node); !hasReturned && !n.isOver() {
-		n.lost = "the functions of OfferState and NetworkInvariant cannot wait for time or for a message"
-	}
-	return !n.isOver()
-}
-
-func (n *network) readState(node *nodeState) {
-	l := node.life
-	if l.state == nil {
-		return
-	}
-	var state any
-	var text string
-	read := func() {
-		if state = l.state(); n.env.traces {
-			text = textOf(state)
-		}
-	}
-	if !n.ask(node, read) {
-		return
-	}
-	if n.states[node.id] = state; text != l.stateText {
-		l.stateText = text
-		n.note(node, "state", text)
-	}
-}
-
-func (n *network) checkStates(node *nodeState) {
-	for _, invariant := range n.env.invariants {
-		var broken []any
-		check := func() {
-			if err := invariant(n.states, n.statesBefore); err != nil {
-				broken = []any{node.id, err.Error()}
+// readStates calls the user's code, and so runs without the lock.
+func (n *network) readStates() {
+	copy(n.statesBefore, n.states)
+	for _, node := range n.inspected {
+		if l := node.life; l.state != nil && l.isAlive {
+			if n.states[node.id] = l.state(); n.env.traces {
+				l.noteState(textOf(n.states[node.id]))
 			}
 		}
-		if n.ask(node, check) {
-			n.told.Broken = broken
+	}
+	for _, invariant := range n.env.invariants {
+		if err := invariant(n.states, n.statesBefore); err != nil {
+			n.told.Broken = []any{n.changedNode().id, err.Error()}
+			break
 		}
+	}
+	n.inspected = nil
+}
+
+func (n *network) changedNode() *nodeState {
+	for _, node := range n.inspected {
+		if !reflect.DeepEqual(n.states[node.id], n.statesBefore[node.id]) {
+			return node
+		}
+	}
+	return n.inspected[0]
+}
+
+func (l *life) noteState(text string) {
+	defer l.enter().Unlock()
+	if text != l.stateText {
+		l.stateText = text
+		l.network.note(l.node, "state", text)
 	}
 }
 

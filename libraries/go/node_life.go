@@ -34,7 +34,8 @@ type life struct {
 	node      *nodeState
 	isAlive   bool
 	store     *store // nil before the start has returned, and after it is closed
-	onMessage func(from int, message any)
+	onMessage func() // handles received
+	received  *event
 	onConnect func(peer int)
 	waiters   []*waiter
 	context   context.Context

@@ -36,6 +36,7 @@ type bubble struct {
 	isAdvancing bool
 
 	// Made inside the bubble.
+	jobs  chan worker // for idle goroutines, whose stacks have already grown
 	alarm *time.Timer
 	used  chan struct{} // holds a value once the user's code has used its node
 }
@@ -73,13 +74,14 @@ func leakOf(panicked any) error {
 
 func (b *bubble) serve() {
 	time.Sleep(time.Until(time.UnixMilli(wallClockStart)))
-	b.alarm, b.used = time.NewTimer(0), make(chan struct{}, 1)
+	b.jobs, b.alarm, b.used = make(chan worker), time.NewTimer(0), make(chan struct{}, 1)
 	state := make([]byte, 128)
 	b.label = string(bubbleLabel.Find(state[:runtime.Stack(state, false)]))
 	for loop := range b.loops {
 		loop()
 		b.done <- struct{}{}
 	}
+	close(b.jobs)
 	time.Sleep(timeToEnd)
 }
 
@@ -141,8 +143,20 @@ func (b *bubble) stop() error {
 	return <-b.ended
 }
 
-func (b *bubble) handle(l *life, code func()) { go l.guard(code) }
-func (b *bubble) spawn(l *life, code func())  { go l.guard(code) }
+func (b *bubble) handle(l *life, code func()) { b.spawn(l, code) }
+
+func (b *bubble) spawn(l *life, code func()) {
+	select {
+	case b.jobs <- worker{life: l, code: code}:
+	default:
+		go func() {
+			l.guard(code)
+			for job := range b.jobs {
+				job.life.guard(job.code)
+			}
+		}()
+	}
+}
 
 func (b *bubble) settle() {
 	b.network.lock.Unlock()
