@@ -117,7 +117,8 @@ func (r *replica) askWithChannel(m exchange) cell {
 	}
 }
 
-var slots chan int
+// A channel of numbers does not keep its bubble alive, so Go misses its reuse if the next bubble gets the same address.
+var slots chan *int
 var outside = make(chan struct{})
 var timers = sync.Pool{New: func() any { return time.NewTimer(time.Hour) }}
 
@@ -131,9 +132,9 @@ func (r *replica) pause() {
 		timers.Put(timer)
 	case "global":
 		if slots == nil {
-			slots = make(chan int, 1)
+			slots = make(chan *int, 1)
 		}
-		slots <- 1
+		slots <- nil
 		<-slots
 	case "mutex":
 		r.lock.Lock()
