@@ -170,7 +170,7 @@ RaftIo::RaftIo(Node& node) : node_(node), disk_(node.kept<Disk>()) {
 }
 
 void RaftIo::implement_disk() {
-  io_.bootstrap = [](raft_io* io, const raft_configuration* servers) {
+  io_.bootstrap = [](raft_io* io, const raft_configuration* servers) -> int {
     Disk& disk = self(io).disk_;
     if (disk.term != 0) return RAFT_CANTBOOTSTRAP;
     raft_buffer encoded{};
