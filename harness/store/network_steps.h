@@ -104,10 +104,21 @@ struct NetworkReport {
   std::vector<Note> notes{};
   std::optional<BrokenInvariant> broken{};
   bool has_syncs = false;
+  /// How much of the run's time processes have spent starved of processor time.
+  std::int64_t starved_ms = 0;
+  bool has_starved_call = false;  // a call that had to succeed has failed in that time
 
   /// No further event or step runs.
   [[nodiscard]] bool is_over() const { return failure || storm || broken; }
 };
+
+/// Starvation shows in a report within this time.
+inline constexpr std::int64_t kStarvationLagMs = 200;
+
+/// Whether so much starvation within `ms` may be why a call has failed.
+[[nodiscard]] constexpr bool is_starved(std::int64_t starved_ms, std::int64_t ms) {
+  return 10 * starved_ms > ms;
+}
 
 /// "n0"
 [[nodiscard]] inline std::string node_name(std::uint32_t node) {

@@ -14,6 +14,8 @@
 // harness/testing/nodes.h.
 namespace causalcheck {
 
+struct NetworkReport;
+
 struct NodeState {
   std::function<std::any()> read{};
   std::function<std::string(const std::any&)> describe{};
@@ -62,6 +64,8 @@ struct NodeSet {
   /// Takes the state of a node after each of its events, and an empty one at its crash. Returns
   /// false or a text if the states are wrong. It remembers them, so each run needs its own copy.
   std::function<Datum(int node, std::any state)> invariant{};
+  /// Adds to the report how the processes have lacked processor time.
+  std::function<void(NetworkReport&)> report_starvation{};
 };
 
 /// Makes the current call of a node stay open when its function returns. The result ends it; all

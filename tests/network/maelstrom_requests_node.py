@@ -2,7 +2,9 @@
 state in one value of a service. The argument plants a bug."""
 
 import json
+import os
 import sys
+import time
 
 BUG = sys.argv[1]
 SERVICE = BUG if BUG.endswith("-kv") else "lin-kv"
@@ -67,8 +69,22 @@ def poll(state, body):
     return {"msgs": {key: (log[::-1] if BUG == "reverses" else log) or None for key, log in logs.items()}}
 
 
+def starve():
+    """Keeps a worker from its processor for half a second."""
+    os.sched_setaffinity(0, {min(os.sched_getaffinity(0))})
+    deadline, worker = time.monotonic() + 0.5, os.fork()
+    if worker:
+        os.sched_setscheduler(worker, os.SCHED_IDLE, os.sched_param(0))
+    while not worker or time.monotonic() < deadline:
+        pass
+    os.kill(worker, 9)
+
+
 def serve(body):
     kind = body["type"]
+    if BUG == "starves" and (kind == "read" or (kind == "generate" and count == 3)):
+        starve()
+        return {"value": -1} if kind == "read" else {"type": "error"}  # what a node does on a timeout of its own
     for write in [("send", body["key"], body["msg"])] if kind == "send" else map(tuple, body.get("txn", [])):
         assert write[0] == "r" or write not in written
         written.add(write)

@@ -91,6 +91,12 @@ class Workloads(ProgramTest):
             with self.subTest(f"{bug} {settings}"):
                 self.assertRegex(self.fuzz(bug, settings, 1), text)
 
+    def test_a_starved_node_is_not_accused(self):
+        for settings in "g-counter", "unique-ids&availability=total":
+            said = self.sh(f"causalcheck fuzz 'maelstrom:python3 -S {SOURCE}/tests/network/maelstrom_requests_node.py starves"
+                           f"?nodes=1&lag_ms=100&workload={settings}' --seed 1 --runs 1 --events 4 --faults none {FIND_ONLY}", 2)
+            self.assertIn("the nodes were starved of processor time", said)
+
     def test_many_silent_nodes_need_no_fault_of_links(self):
         self.assertIn("none between nodes", self.fuzz("none", "unique-ids&nodes=25", 0, "--faults partition"))
 

@@ -30,6 +30,9 @@ ApiTable make_nodes(const MaelstromSettings& settings,
   set.describe = &NodePrograms::describe;
   set.wait_until = [programs](std::int64_t ms) { return programs->wait_until(ms); };
   set.pause = [programs](int node, bool is_paused) { programs->pause(node, is_paused); };
+  set.report_starvation = [programs](NetworkReport& report) {
+    programs->report_starvation(report);
+  };
   set.is_grow_only = settings.workload.is_set();
   set.workload = settings.workload.json();
   return {.disposable = true, .nodes = std::make_shared<const NodeSet>(std::move(set))};

@@ -27,7 +27,9 @@ using std::chrono::milliseconds;
 constexpr std::chrono::seconds kStartTimeout{20};
 // Messages between starting nodes are held for so long, in case one needs them to get ready.
 constexpr std::chrono::seconds kQuietStart{2};
-constexpr milliseconds kInspectionInterval{250};
+constexpr milliseconds kInspectionInterval{kStarvationLagMs / 2};
+// A longer wait for a processor between two inspections may set off a node's own timeouts.
+constexpr milliseconds kHarmlessWait{50};
 constexpr double kSlowestClock = 0.2;
 constexpr std::size_t kQuotedBytesMax = 200;
 constexpr std::size_t kLogBytesMax = 1U << 20U;
@@ -103,7 +105,7 @@ void NodeProgram::request(json body, OnResponse on_response) {
   body["msg_id"] = ++all_.requests_[id_];
   write(json{{"id", ++all_.messages_}, {"src", client}, {"dest", name_}, {"body", body}}.dump());
   all_.open_[client] = {this, std::make_shared<const json>(std::move(body)), std::move(on_response),
-                        all_.clock_ms_};
+                        all_.clock_ms_, all_.starved_ms_};
 }
 
 // A pipe takes a piece of up to PIPE_BUF bytes whole or not at all.
@@ -227,7 +229,7 @@ void NodePrograms::route(NodeProgram& from, std::string line) {
     line.insert(line.find('{') + 1, fmt::format("\"id\":{},", ++messages_));
   const bool is_of_service =
       MaelstromServices::has(destination) || MaelstromServices::has(message["src"]);
-  InFlight sent{clock_ms_ + options_.latency_ms, &from, std::move(line),
+  InFlight sent{Clock::now() + milliseconds(options_.latency_ms), &from, std::move(line),
                 std::make_shared<const json>(std::move(message))};
   if (is_of_service && (is_preparing_ || options_.latency_ms == 0)) return deliver(sent, true);
   in_flight_.push_back(std::move(sent));
@@ -278,10 +280,24 @@ void NodePrograms::respond(NodeProgram& from, const std::string& line, const jso
     from.refuse(line, error.what());
   }
   from.context_.post([] {});  // calls end after an event
-  if (options_.is_totally_available && maelstrom_error::is_failure(*open.body, body)) {
-    open.program->fail(fmt::format("every request has to succeed, but {} got {}", asked,
-                                   maelstrom_error::text_of(body)));
-  }
+  if (!options_.is_totally_available || !maelstrom_error::is_failure(*open.body, body)) return;
+  const bool is_slow = Clock::now() - open.sent_at > kHarmlessWait;
+  if (is_slow) inspect();
+  fail_request(open, maelstrom_error::text_of(body),
+               is_slow && (starved_ms_ > open.starved_before_ms || starvation_.has_open_wait()));
+}
+
+void NodePrograms::fail_request(const OpenRequest& open, const std::string& outcome,
+                                bool was_starved) {
+  has_starved_call_ = has_starved_call_ || was_starved;
+  if (was_starved) return;
+  open.program->fail(fmt::format("every request has to succeed, but {} got {}",
+                                 open.body->at("type").get<std::string>(), outcome));
+}
+
+void NodePrograms::report_starvation(NetworkReport& report) const {
+  report.starved_ms = starved_ms_;
+  report.has_starved_call = has_starved_call_;
 }
 
 std::string NodePrograms::describe(const void* message) {
@@ -289,10 +305,11 @@ std::string NodePrograms::describe(const void* message) {
 }
 
 // The clock slows down by the share of time that a node spends waiting for a processor. So a busy
-// machine stretches every timeout, instead of making a node miss it.
+// machine stretches every timeout, instead of making a node miss it. The nodes' own timeouts do
+// not stretch, so an interval with a long wait also counts as starved.
 void NodePrograms::inspect() {
   const Clock::time_point now = Clock::now();
-  const std::chrono::duration<double> interval = now - std::exchange(inspected_at_, now);
+  const Clock::duration interval = now - std::exchange(inspected_at_, now);
   std::vector<pid_t> processes;
   for (NodeProgram* const program : running_) {
     if (program == nullptr || program->has_ended_) continue;
@@ -300,8 +317,14 @@ void NodePrograms::inspect() {
     if (std::cmp_greater(::lseek(program->child_->errors_file(), 0, SEEK_END), kLogBytesMax))
       program->keep_log();
   }
-  const double speed =
-      std::max(kSlowestClock, 1 - starvation_.longest_wait(std::move(processes)) / interval);
+  // An inspection is late if this process was stopped or throttled, which the statistics omit.
+  std::chrono::duration<double> wait =
+      std::max({starvation_.own_wait(), interval - kInspectionInterval, {}});
+  // Reading the statistics of many nodes would take what little time a starved thread has.
+  if (wait <= kHarmlessWait) wait += starvation_.longest_wait(std::move(processes), interval);
+  const milliseconds passed(clock_ms_ - std::exchange(inspected_ms_, clock_ms_));
+  if (wait > kHarmlessWait) starved_ms_ += std::max(passed, kHarmlessWait).count();
+  const double speed = std::max(kSlowestClock, 1 - wait / interval);
   tick_ = std::chrono::duration_cast<Clock::duration>(milliseconds(1) / speed);
 }
 
@@ -309,6 +332,7 @@ bool NodePrograms::exchange(Clock::time_point deadline) {
   if (Clock::now() - inspected_at_ >= kInspectionInterval) inspect();
   std::vector<NodeProgram*> programs;
   std::vector<pollfd> outputs;
+  deadline = std::min(deadline, inspected_at_ + kInspectionInterval);
   milliseconds wait =
       std::clamp(std::chrono::ceil<milliseconds>(deadline - Clock::now()), {}, kInspectionInterval);
   const auto has_line = [](const NodeProgram* one) {
@@ -334,26 +358,22 @@ bool NodePrograms::exchange(Clock::time_point deadline) {
 // Time that this process has spent elsewhere does not count, or a script would rush to catch up.
 std::int64_t NodePrograms::wait_until(std::int64_t ms) {
   ms = std::min<std::int64_t>(ms, clock_ms_ + kInspectionInterval.count());
-  if (!in_flight_.empty()) ms = std::min(ms, std::max(in_flight_.front().due_ms, clock_ms_));
   const Clock::duration tick = tick_;
   clock_at_ = std::max(clock_at_, Clock::now() - 2 * tick);
   const Clock::time_point deadline = clock_at_ + (ms - clock_ms_) * tick;
-  const std::size_t earlier = in_flight_.size();
-  exchange(deadline);
+  exchange(in_flight_.empty() ? deadline : std::min(deadline, in_flight_.front().due));
   const std::int64_t spent = (std::min(Clock::now(), deadline) - clock_at_) / tick;
   clock_at_ += spent * tick;
   clock_ms_ += spent;
-  // The new messages were sent at the end of the wait.
-  for (std::size_t i = earlier; i < in_flight_.size(); ++i) in_flight_[i].due_ms += spent;
-  for (; !in_flight_.empty() && in_flight_.front().due_ms <= clock_ms_; in_flight_.pop_front())
+  for (const Clock::time_point now = Clock::now();
+       !in_flight_.empty() && in_flight_.front().due <= now; in_flight_.pop_front())
     deliver(in_flight_.front(), false);
   if (!options_.is_totally_available) return clock_ms_;
   for (auto& [client, open] : open_) {
     if (open.program->is_paused_) open.sent_ms = clock_ms_;
     if (clock_ms_ - open.sent_ms < MaelstromWorkload::kTimeoutMs) continue;
-    open.program->fail(fmt::format("every request has to succeed, but {} got no response in {} ms",
-                                   open.body->at("type").get<std::string>(),
-                                   MaelstromWorkload::kTimeoutMs));
+    fail_request(open, fmt::format("no response in {} ms", MaelstromWorkload::kTimeoutMs),
+                 is_starved(starved_ms_ - open.starved_before_ms, clock_ms_ - open.sent_ms));
   }
   return clock_ms_;
 }

@@ -84,10 +84,11 @@ class NodePrograms {
   /// ready. A restart waits for its own process.
   [[nodiscard]] std::shared_ptr<NodeProgram> start(NodeContext& context);
 
-  // These three are as in NodeSet.
+  // These four are as in NodeSet.
   [[nodiscard]] static std::string describe(const void* message);
   [[nodiscard]] std::int64_t wait_until(std::int64_t ms);
   void pause(int node, bool is_paused);
+  void report_starvation(NetworkReport& report) const;
 
   /// The standard error of each node, in all its lives.
   [[nodiscard]] std::vector<ServerLog> logs() const;
@@ -100,10 +101,12 @@ class NodePrograms {
     std::shared_ptr<const nlohmann::json> body{};
     OnResponse on_response{};
     std::int64_t sent_ms = 0;
+    std::int64_t starved_before_ms = 0;
+    Child::Clock::time_point sent_at = Child::Clock::now();
   };
-  /// A message whose latency has not passed yet.
+  /// A message whose latency has not passed yet. That is real time, as the nodes' timeouts are.
   struct InFlight {
-    std::int64_t due_ms = 0;
+    Child::Clock::time_point due{};
     NodeProgram* sender = nullptr;  // of the message, or of the request that a service answers
     std::string line{};
     std::shared_ptr<const nlohmann::json> message{};
@@ -117,6 +120,8 @@ class NodePrograms {
   void deliver(const InFlight& sent, bool skips_network);
   void respond(NodeProgram& from, const std::string& line, const nlohmann::json& message);
   void inspect();
+  /// Breaks the test for a request that had to succeed, unless starvation may be the cause.
+  void fail_request(const OpenRequest& open, const std::string& outcome, bool was_starved);
 
   const NodeProgramOptions options_;
   const std::string folder_;
@@ -137,8 +142,11 @@ class NodePrograms {
   std::int64_t clock_ms_ = 0;
   Child::Clock::time_point clock_at_{};  // the real time at which the clock had that value
   Child::Clock::duration tick_ = std::chrono::milliseconds(1);  // longer while nodes are starved
-  Child::Clock::time_point inspected_at_{};
+  Child::Clock::time_point inspected_at_ = Child::Clock::now();
+  std::int64_t inspected_ms_ = 0;
   Starvation starvation_{};
+  std::int64_t starved_ms_ = 0;
+  bool has_starved_call_ = false;
 };
 
 }  // namespace causalcheck

@@ -68,7 +68,7 @@ NetworkDriver::NetworkDriver(OffersApi& api, History history, bool is_stepwise,
 void NetworkDriver::add(const NetworkStep& step) {
   steps_.push_back(step);
   // A busy machine stretches a wait in real time, and the watchdog has to see progress meanwhile.
-  constexpr std::int64_t kPartMs = 500;
+  constexpr std::int64_t kPartMs = 100;
   const bool can_split =
       offer_.network->is_real_time && step.kind == StepOf::kRun &&
       (step.until == NetworkStep::Until::kTime || step.until == NetworkStep::Until::kCall);

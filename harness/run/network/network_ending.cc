@@ -14,6 +14,7 @@
 #include "checker/model/call_errors.h"
 #include "harness/run/awaited_read.h"
 #include "harness/run/failed_calls.h"
+#include "harness/run/inconclusive.h"
 #include "harness/run/network/change_text.h"
 #include "harness/support/text/words.h"
 #include "harness/workload/plan/script_rules.h"
@@ -130,17 +131,21 @@ void NetworkEnding::await_write(const ScriptEntry& entry) {
   has_outlasted_lag_ = has_outlasted_lag_ || is_lag;
 }
 
-/// Calls `round(patience, is_last)` until it returns true.
+/// Calls `round(patience, is_last)` until it returns true. The round may clear `is_last`.
 template <class Round>
 void NetworkEnding::repeat_rounds(const Round& round) {
   constexpr std::int64_t kLimitsOfRest = 4;
   rounds_began_ = now();
   has_finished_.clear();
   was_served_ = false;
-  for (std::int64_t pause = first_pause_;;) {
+  const std::int64_t starved_before = driver_.report().starved_ms;
+  for (std::int64_t pause = first_pause_; !has_given_up_;) {
     const std::size_t first = calls().size();
-    const std::int64_t spent = now() - rounds_began_;
-    const bool is_last = spent >= limit_ms_;
+    round_began_ = now();
+    starved_before_round_ = driver_.report().starved_ms;
+    const std::int64_t starved = starved_before_round_ - starved_before;
+    const std::int64_t spent = now() - rounds_began_ - starved;
+    bool is_last = spent >= limit_ms_;
     // The calls that earlier rounds have given up may be what starves the others.
     if (is_last && std::ranges::count(has_finished_, false) > 0 &&
         !driver_.offer().network->is_real_time) {
@@ -148,7 +153,11 @@ void NetworkEnding::repeat_rounds(const Round& round) {
     }
     if (round(2 * pause, is_last) || is_last || !driver_.flush()) return;
     driver_.retract_from(first);
-    if (spent < expected_ms_) {
+    if (driver_.offer().network->is_real_time) {
+      has_given_up_ = starved > 2 * limit_ms_;
+      driver_.idle(std::clamp<std::int64_t>(limit_ms_ - spent, 1, pause));
+      if (pause < limit_ms_ / 3) pause += pause / 2;
+    } else if (spent < expected_ms_) {
       driver_.idle(pause);
       pause += pause / 2;
     } else {
@@ -156,6 +165,13 @@ void NetworkEnding::repeat_rounds(const Round& round) {
       if (!driver_.flush()) return;
     }
   }
+}
+
+bool NetworkEnding::was_round_starved() {
+  if (!driver_.offer().network->is_real_time) return false;
+  driver_.idle(kStarvationLagMs);
+  return !driver_.flush() ||
+         is_starved(driver_.report().starved_ms - starved_before_round_, now() - round_began_);
 }
 
 /// Whether each call from `first` on has finished in some round, and not all were refused. In the
@@ -222,10 +238,11 @@ void NetworkEnding::read_until_agreed() {
   const bool may_lag = !driver_.contract().sees_latest();
   if (may_lag && !is_claimed(driver_.history().declared, Guarantee::kConvergence)) return;
   std::uint32_t rounds = 0;
-  repeat_rounds([&](std::int64_t patience_ms, bool is_last) {
+  repeat_rounds([&](std::int64_t patience_ms, bool& is_last) {
     const std::size_t first = calls().size();
     for (const ScriptEntry& read : reads_)
       driver_.call(read.invocation, client_of(read), patience_ms);
+    is_last = is_last && !was_round_starved();
     if (!driver_.flush() || !have_finished(first, is_last)) return false;
     const auto round = std::span(calls()).subspan(first);
     if (!is_last &&
@@ -271,11 +288,12 @@ std::vector<Invocation> NetworkEnding::unanswered_methods() {
 void NetworkEnding::call_everywhere(const std::vector<Invocation>& probes, bool may_all_reject) {
   if (probes.empty() || !driver_.flush()) return;
   const ClientId nodes = driver_.offer().network->nodes;
-  repeat_rounds([&](std::int64_t patience_ms, bool is_last) {
+  repeat_rounds([&](std::int64_t patience_ms, bool& is_last) {
     const std::size_t first = calls().size();
     for (const Invocation& probe : probes) {
       for (ClientId client = 0; client < nodes; ++client) driver_.call(probe, client, patience_ms);
     }
+    is_last = is_last && !was_round_starved();
     if (!driver_.flush()) return false;
     driver_.give_up_calls();
     was_served_ = was_served_ || may_all_reject;
@@ -335,6 +353,11 @@ std::optional<Report> NetworkEnding::run() && {
   probes.insert(probes.begin(), probing_calls(driver_.offer()).front().invocation);
   if (outage_ && absent_ == 0) probe_during_outage(probes.front());
   call_everywhere(probes, !is_older && model::may_be_full(calls().size() - 1, driver_.history()));
+  if (has_given_up_ || driver_.report().has_starved_call) {
+    report_ = judge_against_model(driver_.history());
+    cut_off_by("the nodes were starved of processor time; use --jobs 1 or a less busy machine",
+               *report_);
+  }
   return std::move(report_);
 }
 

@@ -20,6 +20,9 @@ namespace causalcheck {
 /// The `awaits` of that entry says for how long. With Await::kLink the limit follows from the
 /// nodes' timers, and with Await::kLag it is also many virtual minutes. Plans without it keep the
 /// ending that they were saved with, in which an error passes for a response.
+///
+/// Time in which processes were starved does not count, and a starved round is never the last. If
+/// the starvation goes on, the run is cut off.
 class NetworkEnding {
  public:
   /// `entries` are ApiVerb::kSettle and the reads after it. They and `driver` outlive this object.
@@ -38,6 +41,7 @@ class NetworkEnding {
   void set_limits(std::int64_t outage_ms);
   template <class Round>
   void repeat_rounds(const Round& round);
+  bool was_round_starved();
   bool have_finished(std::size_t first, bool is_last);
   bool seem_to_agree(std::size_t first);
   bool awaits_replica(std::size_t first);
@@ -60,6 +64,9 @@ class NetworkEnding {
   std::int64_t expected_ms_ = 0;  // the time to recover, going by the timers
   std::int64_t limit_ms_ = 0;
   std::int64_t rounds_began_ = 0;
+  std::int64_t round_began_ = 0;
+  std::int64_t starved_before_round_ = 0;
+  bool has_given_up_ = false;
   std::vector<bool> has_finished_{};  // in some round, by the place of a call in its round
   std::optional<NetworkChange> outage_{};
   NodeMask absent_ = 0;

@@ -81,6 +81,7 @@ void NodeNetwork::perform(const std::vector<NetworkStep>& steps, NetworkReport& 
     perform(step);
   }
   told_.now = {tick_, clock_};
+  if (set_->report_starvation) set_->report_starvation(told_);
   NetworkReport next{.shortest_timer = told_.shortest_timer,
                      .longest_timer = told_.longest_timer,
                      .depth = told_.depth,
