@@ -2,14 +2,13 @@
 
 import json
 import os
-import pathlib
 import select
 import sys
 import time
 
 BUG = sys.argv[1] if len(sys.argv) > 1 else ""
-DISK = pathlib.Path(os.environ["CAUSALCHECK_FOLDER"]) / "elements"
-elements = set() if BUG == "forgets" or not DISK.exists() else {int(word) for word in DISK.read_text().split()}
+DISK = os.open(os.environ["CAUSALCHECK_FOLDER"] + "/elements", os.O_RDWR | os.O_CREAT | os.O_APPEND)
+elements = set() if BUG == "forgets" else {int(word) for word in os.read(DISK, 1 << 20).split()}
 me, peers, registers, proxied, written = "", [], {}, [], set()
 
 
@@ -22,8 +21,7 @@ def reply(request, **body):
 
 
 def add(new):
-    with DISK.open("a") as disk:
-        disk.writelines(f"{element}\n" for element in set(new) - elements)
+    os.write(DISK, "".join(f"{element}\n" for element in set(new) - elements).encode())
     elements.update(new)
 
 

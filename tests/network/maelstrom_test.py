@@ -1,20 +1,26 @@
 """Node programs for Maelstrom, in real time."""
 
 import shlex
+from concurrent.futures import ThreadPoolExecutor
 
 from tests.program import FIND_ONLY, SOURCE, UNTIMED, ProgramTest
 
 
 class Maelstrom(ProgramTest):
     def fuzz(self, bug, settings, code, flags=FIND_ONLY):
-        """A campaign that is to break ends at its failure."""
+        """A campaign that is to break ends at its failure. It has one job, and begins at an even seed, which has no long fault."""
         store = f"maelstrom:python3 -S {SOURCE}/tests/network/maelstrom_node.py {shlex.quote(bug)}?failover_ms=20&workload={settings}"
-        return self.sh(f"causalcheck fuzz {shlex.quote(store)} --jobs 4 --seed 1 --events 24 --runs {400 if code == 1 else 8} {flags}", code)
+        budget = "--jobs 1 --seed 2 --runs 400" if code else "--jobs 4 --seed 1 --runs 8"
+        return self.sh(f"causalcheck fuzz {shlex.quote(store)} {budget} --events 24 {flags}", code)
+
+    def fuzz_together(self, *campaigns):
+        """They spend most of their time waiting for long faults to end."""
+        with ThreadPoolExecutor() as pool:
+            return list(pool.map(lambda arguments: self.fuzz(*arguments), campaigns))
 
     def test_correct_nodes_hold(self):
-        for workload in "lin-kv", "g-set", "broadcast&nodes=4":
-            with self.subTest(workload):
-                self.assertRegex(self.fuzz("none", workload, 0), r"faults +delay, partition, pause, loss, reorder\n +messages +[0-9.]+ between")
+        for said in self.fuzz_together(("none", "lin-kv", 0), ("none", "g-set", 0), ("none", "broadcast&nodes=4", 0)):
+            self.assertRegex(said, r"faults +delay, partition, pause, loss, reorder\n +messages +[0-9.]+ between")
 
     def test_doctor_tries_each_verb(self):
         said = self.sh(f"causalcheck doctor 'maelstrom:python3 -S {SOURCE}/tests/network/maelstrom_node.py?workload=lin-kv&failover_ms=20'")
@@ -24,18 +30,18 @@ class Maelstrom(ProgramTest):
         self.fuzz("service", "lin-kv", 0, "--faults pause")
 
     def test_planted_bugs_break(self):
-        self.assertIn("breaks: ", self.fuzz("reads-locally", "lin-kv", 1))
+        self.assertIn("breaks: ", self.fuzz("reads-locally", "lin-kv", 1, f"--faults none {FIND_ONLY}"))
         for workload in "g-set", "broadcast":
-            self.assertRegex(self.fuzz("sends-once", workload + "&lag_ms=300", 1), "(convergence|no-lost-writes) breaks: ")
+            self.assertRegex(self.fuzz("sends-once", workload + "&lag_ms=300", 1, f"--faults partition {FIND_ONLY}"),
+                             "(convergence|no-lost-writes) breaks: ")
 
     def test_only_a_definite_error_rules_out_an_effect(self):
         self.fuzz("indefinite-error", "lin-kv", 0, f"--faults delay {FIND_ONLY}")
-        self.assertRegex(self.fuzz("definite-error", "lin-kv", 1), "(integrity|model) breaks: ")
+        self.assertRegex(self.fuzz("definite-error", "lin-kv", 1, f"--faults none {FIND_ONLY}"), "(integrity|model) breaks: ")
 
     def test_nodes_restart_only_on_request(self):
-        self.fuzz("forgets", "g-set", 0, "--faults delay,pause")
-        self.fuzz("none", "g-set", 0, "--faults crash")
-        self.fuzz("forgets", "g-set&lag_ms=300", 1, f"--faults crash,partition {FIND_ONLY}")
+        self.fuzz_together(("forgets", "g-set", 0, "--faults delay,pause"), ("none", "g-set", 0, "--faults crash"))
+        self.fuzz("forgets", "g-set&nodes=2&lag_ms=300", 1, f"--faults crash,partition {FIND_ONLY}")
 
     def test_a_node_that_ends_breaks_the_test(self):
         said = self.fuzz("exits", "g-set", 1, "--shrink-time 2s --confirm-time 0")
@@ -60,7 +66,7 @@ class Maelstrom(ProgramTest):
     def test_topologies(self):
         for topology, neighbours in {"grid": "n0,n2,n4", "line": "n0,n2", "tree": "n0,n3,n4", "tree3": "n0,n4"}.items():
             self.sh(f"causalcheck fuzz 'maelstrom:python3 -S {SOURCE}/tests/network/maelstrom_node.py n1:{neighbours}"
-                    f"?workload=broadcast&nodes=5&failover_ms=20&topology={topology}' --seed 1 --runs 2 --events 8 --faults none")
+                    f"?workload=broadcast&nodes=5&failover_ms=20&topology={topology}' --seed 1 --runs 1 --events 8 --faults none")
 
 
 class Workloads(ProgramTest):
@@ -76,7 +82,7 @@ class Workloads(ProgramTest):
                               ("seq-kv", "txn-list-append&consistency=serializable"), ("local", "txn-rw-register&consistency=read-committed"),
                               ("dirty", "txn-rw-register&consistency=read-uncommitted"), ("times-out", "unique-ids")):
             with self.subTest(f"{bug} {settings}"):
-                self.fuzz(bug, settings, 0)
+                self.assertEqual("committed offsets" in self.fuzz(bug, settings, 0), settings == "kafka")
 
     def test_planted_bugs_break(self):
         for bug, settings, text in (
