@@ -58,4 +58,4 @@ class Protocols(ProgramTest):
         for text, contract in {"a whole number below": {"tolerates": 3}, "has no such way": {"removes_node": ["evict"]},
                                "only a restart": {"restarts": False}, "add kept_needs_sync": {"kept_needs_sync": False}}.items():
             with self.subTest(text):
-                self.assertIn(text, self.fuzz("linearizable", 3, **contract))
+                self.assertIn(text, self.fuzz("linearizable", 4, **contract))
