@@ -59,7 +59,11 @@ std::optional<Mismatch> check_shape(const KeyAccess& keys, const KeyRange& range
     }
     listed.push_back(&key);
   }
-  std::ranges::sort(listed, [](const Datum* a, const Datum* b) { return *a < *b; });
+  if (!range.is_ordered) {
+    std::ranges::sort(listed, [](const Datum* a, const Datum* b) { return *a < *b; });
+  } else if (direction < 0) {
+    std::ranges::reverse(listed);
+  }
   const auto twice = std::ranges::adjacent_find(listed, [&](const Datum* a, const Datum* b) {
     return *a == *b && (range.is_ordered || !keys.races_on(keys.cell_of(*a)));
   });

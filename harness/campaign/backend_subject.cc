@@ -58,7 +58,7 @@ void BackendWorker::find_level(RunResult& result) {
     if (!saved) problems_.push_back("a counterexample was not saved: " + saved.error().text);
     return saved ? saved->folder : std::string();
   };
-  ladder_.add_run(runner(), save_at, result.coverage);
+  ladder_.add_run(runner(), result.report, save_at, result.coverage);
 }
 
 // Runs `again` and says where its history is not that of the run before.

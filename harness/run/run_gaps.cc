@@ -101,21 +101,20 @@ void note_excused_errors(const History& history, Coverage& coverage) {
   }
 }
 
-void note_gaps_of_nodes(const History& history, Coverage& coverage) {
+void note_gaps_of_nodes(const History& history, const TableOffer& offer, Coverage& coverage) {
   const Datum& timers = history.api_calls.front().reply.result["network"]["timers"];
   if (!can_outlast(timers.at(0).number(), timers.at(1).number()))
     note_gap(coverage.left_out, Gap::kLongestTimer);
+  if (model::contract_of(offer, history.declared).sees_latest()) return;
+  const bool has_requests = has_maelstrom_requests(history);
   std::set<std::uint32_t> rejecting;
   std::set<std::uint32_t> serving;
   for (const ApiCall& call : std::span(history.api_calls).subspan(model::settle_in(history))) {
-    if (!call.node ||
-        (!row_of(call.invocation.verb).only_reads_map() && !has_maelstrom_requests(history)))
-      continue;
+    if (!call.node || (!row_of(call.invocation.verb).only_reads_map() && !has_requests)) continue;
     (call.reply.status == ApiReply::Status::kRejected ? rejecting : serving).insert(*call.node);
   }
   for (const std::uint32_t node : rejecting) {
-    if (!serving.contains(node) &&
-        !model::contract_of(offer_in(history), history.declared).sees_latest())
+    if (!serving.contains(node))
       note_gap(coverage.left_out, Gap::kUnreadReplica, {}, node_name(node));
   }
 }
@@ -133,7 +132,7 @@ void note_run_gaps(const History& history, const TableOffer& offer, Coverage& co
   note_unreadable_keys(history, coverage);
   note_refused_writers(history, coverage);
   note_excused_errors(history, coverage);
-  if (offer.network) note_gaps_of_nodes(history, coverage);
+  if (offer.network) note_gaps_of_nodes(history, offer, coverage);
   if (offer.contract.delivers_once && !history.faults.empty()) {
     note_gap(coverage.left_out, Gap::kDuplicatesAfterFault);
   }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cmath>
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
@@ -40,6 +41,34 @@ std::optional<Entry> expected_of(const json& value) {
   return entry;
 }
 
+/// These requests carry nearly all the data, which a table needs as Datum.
+std::optional<ExecRequest> table_request_of(const Datum& line) {
+  ExecRequest request;
+  request.op = line["op"].text();
+  if (request.op != "network" && request.op != "calls" && request.op != "model")
+    return std::nullopt;
+  const auto read = [&line]<class Number>(const std::string& name, Number& number) {
+    constexpr double kLargest = 9e15;
+    const Datum& given = line[name];
+    if (!given.is_number() || std::abs(given.number()) > kLargest)
+      throw std::invalid_argument('"' + name + "\" has to be a number");
+    number = static_cast<Number>(static_cast<std::int64_t>(given.number()));
+  };
+  read("id", request.call.id);
+  read("session", request.call.session);
+  read("deadline_ms", request.call.deadline_ms);
+  const std::string list = request.op == "network" ? "steps" : "calls";
+  if (!line[list].is_list()) throw std::invalid_argument('"' + list + "\" has to be a list");
+  request.stops = line["stop"].is_true();
+  request.state = line["state"].number();
+  request.network_steps = line["steps"];
+  request.calls.reserve(line["calls"].items().size());
+  const bool is_burst = line["burst"].is_true();
+  for (const Datum& call : line["calls"].items())
+    request.calls.emplace_back(api_call_of(call)).is_in_burst = is_burst;
+  return request;
+}
+
 ExecRequest request_of(const json& line) {
   ExecRequest request;
   line.at("id").get_to(request.call.id);
@@ -55,15 +84,6 @@ ExecRequest request_of(const json& line) {
       request.traces_messages = line["api"].value("trace", false);
       request.marks_output = line["api"].value("marks", false);
     }
-  } else if (request.op == "network") {
-    request.stops = line.value("stop", false);
-    request.network_steps = datum_of(line.at("steps"));
-  } else if (request.op == "calls" || request.op == "model") {
-    request.stops = line.value("stop", false);
-    for (const json& call : line.at("calls")) request.calls.push_back(api_call_of(datum_of(call)));
-    const bool is_burst = line.value("burst", false);
-    for (ApiCall& call : request.calls) call.is_in_burst = is_burst;
-    request.state = line.value("state", 0.0);
   } else if (request.op == "open") {
     line.at("client").get_to(request.client);
     line.at("incarnation").get_to(request.incarnation);
@@ -185,7 +205,10 @@ std::string call_answer(std::uint64_t id, const Call& call, Reply reply) {
 
 Attempt<ExecRequest> parse_request(std::string_view line) {
   try {
-    return request_of(parse_json_or_throw(line));
+    Datum parsed = parse_datum(line);
+    if (parsed.is_null()) parsed = datum_of(parse_json_or_throw(line));
+    std::optional<ExecRequest> request = table_request_of(parsed);
+    return request ? *std::move(request) : request_of(parse_json_or_throw(line));
   } catch (const std::exception& problem) {  // of nlohmann, or ours
     return Refusal::because(problem.what());
   }

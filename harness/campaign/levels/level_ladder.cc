@@ -51,6 +51,16 @@ Declaration declaration_at(const Rung& rung, const Declaration& own) {
   return declared;
 }
 
+/// Whether the run has been checked for the guarantees of `rung` already.
+bool is_table_at(const Rung& rung, const History& history) {
+  const Declaration declared = declaration_at(rung, history.declared);
+  return !history.api_calls.empty() && declared.scope == history.declared.scope &&
+         std::ranges::all_of(all_guarantees(), [&](Guarantee id) {
+           return id == Guarantee::kReadAtomic || id == Guarantee::kAvailability ||
+                  is_claimed(declared, id) == is_claimed(history.declared, id);
+         });
+}
+
 /// Counts a run that holds at the rung `checked` for the strongest level that it could have broken,
 /// and for the weaker ones. Only a completed chain counts for causal order.
 void credit_rungs(std::size_t checked, const Report& report, const History& history,
@@ -82,7 +92,8 @@ LevelLadder::LevelLadder(Backend& backend) {
       api == nullptr ? is_plain_program_ && may_connect : TableOffer(api->api_offer()).connects;
 }
 
-void LevelLadder::add_run(const Runner& runner, const Save& save, Coverage& coverage) {
+void LevelLadder::add_run(const Runner& runner, const Report& own, const Save& save,
+                          Coverage& coverage) {
   if (!has_replicas_ && !is_plain_program_) return;
   const History& history = runner.bare_history();
   const bool is_across =
@@ -90,6 +101,8 @@ void LevelLadder::add_run(const Runner& runner, const Save& save, Coverage& cove
   ++coverage.levels[is_across ? kClaimAcrossKeys : kClaimForEachKey];
   // The history of own operations has only the steps of their model that its claims needed.
   if (!has_replicas_ || broken_ == kRungs.size() || model::has_own_model(history)) return;
+  if (own.verdict == Verdict::kHolds && is_table_at(kRungs[broken_], history))
+    return credit_rungs(broken_, own, history, coverage);
   History again = history;
   for (; broken_ < kRungs.size(); ++broken_) {
     const Rung& rung = kRungs[broken_];

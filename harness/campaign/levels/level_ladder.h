@@ -19,8 +19,8 @@ class LevelLadder {
 
   explicit LevelLadder(Backend& backend);
 
-  /// Adds what the last run of `runner` shows to its `coverage`.
-  void add_run(const Runner& runner, const Save& save, Coverage& coverage);
+  /// Adds what the last run of `runner` shows to its `coverage`. `own` is its report.
+  void add_run(const Runner& runner, const Report& own, const Save& save, Coverage& coverage);
 
  private:
   bool has_replicas_ = false;

@@ -7,6 +7,8 @@
 namespace causalcheck {
 namespace {
 
+constexpr std::size_t kNodeValueBytesMax = 2000;
+
 Datum bytes_of(std::string hex) { return Datum::of_object({{"$bytes", std::move(hex)}}); }
 
 std::vector<Datum> numbers(std::initializer_list<double> values) {
@@ -15,10 +17,11 @@ std::vector<Datum> numbers(std::initializer_list<double> values) {
   return all;
 }
 
-std::vector<Datum> unusual_texts() {
+std::vector<Datum> unusual_texts(bool are_short) {
   std::vector<Datum> texts{"",    "0",    "null", "false", R"({"A":1})", R"("q")",
                            " x ", "a\nb", "a\\b", "it's",  "a:b",        "\u00e9\u65e5\U0001F600"};
   for (const std::size_t bytes : {255U, 256U, 1000U, 4096U, 70'000U}) {
+    if (are_short && bytes > kNodeValueBytesMax) return texts;
     texts.emplace_back(std::to_string(bytes).append(bytes, 'x').substr(0, bytes));
   }
   std::string wide;
@@ -40,10 +43,9 @@ std::vector<Datum> unusual_json() {
 /// Nodes copy each argument into many messages, so none is large. The families of keys in which
 /// stores differ have to be named.
 void fit_to_nodes(const ContractTerms& contract, Pools& pools) {
-  constexpr std::size_t kValueBytesMax = 2000;
   pools.has_long_lists = pools.puts_counters = false;
   std::erase_if(pools.unusual_values,
-                [](const Datum& one) { return one.json().size() > kValueBytesMax; });
+                [](const Datum& one) { return one.json().size() > kNodeValueBytesMax; });
   std::erase_if(pools.families, [&](const KeyFamily& family) {
     const bool is_usual =
         family.name == "plain" || family.name == "prefixes" || family.name == "numeric";
@@ -111,7 +113,7 @@ Pools pools_for(const TableOffer& offer) {
   } else if (contract.values == ValueType::kNumber) {
     values = numbers({0, -1, 4'294'967'296});  // no fraction: many such stores are counters
   } else {
-    values = unusual_texts();
+    values = unusual_texts(offer.network.has_value());
   }
   if (contract.values == ValueType::kJson) {
     for (Datum& value : unusual_json()) values.push_back(std::move(value));
