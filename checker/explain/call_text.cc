@@ -58,6 +58,8 @@ std::string invocation_text(const Invocation& call) {
            (call.arguments.at(1).is_true() ? " ms, before timers fire)" : " ms)");
   }
   if (call.verb == ApiVerb::kSettle) return "at the end:";
+  if (call.verb == ApiVerb::kMaintain && call.arguments.at(0).is_number())
+    return visible(call.method()) + "(n" + call.arguments.at(0).json() + ')';
   if (call.verb == ApiVerb::kReconnect) {
     return "connect(token of " + visible(call.arguments.at(0).text()) + ')';
   }

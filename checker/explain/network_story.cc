@@ -267,8 +267,7 @@ std::vector<std::string> advice_on_network(const History& history) {
                      " links (docs/reference/networks.md#the-contract)");
   }
   if (has("crash") && offer.contract.kept_needs_sync) {
-    advice.emplace_back(
-        "a node has restarted with `kept` as it was at the start of its last finished sync");
+    advice.emplace_back("a crash undoes the changes of `kept` that no finished sync covers");
   } else if (has("crash") && declared["restarts"].is_null() && !offer.network->is_real_time) {
     advice.emplace_back(
         "a node has restarted, and only `kept` survives that "

@@ -48,6 +48,14 @@ class FailingCode(ProgramTest):
                 self.assertRegex(said, r'n0 -> n1  Write\{"\w", "v1", 1\}')
                 self.assertRegex(said, r"shrunk from \d+ calls to [23] and 1 fault")
 
+    def test_states_syncs_and_tolerance_are_checked(self):
+        self.assertIn("holds in 200 runs", self.said_by("Nodes.Sync", 0))
+        for bug, text in {"acks-early": "n0 starts a sync", "forgets": r"(?s)keys are gone.*greet\(n1\).*n0 is now 0",
+                          "tears": "an invariant breaks", "overclaims": "without n0"}.items():
+            with self.subTest(bug):
+                self.env["BUG"] = bug
+                self.assertRegex(self.said_by("Nodes.Sync", 1), text)
+
     def test_options_that_cannot_apply_are_refused(self):
         self.assertIn("nodes cannot be combined with .folder", self.said_by("Nodes.AreInAFolder", 1))
         self.assertIn("nodes need the option disposable", self.said_by("Nodes.AreNotDisposable", 1))

@@ -28,6 +28,11 @@ class Endings(ProgramTest):
     def test_a_fault_outlasts_the_retries(self):
         self.assertIn("convergence breaks", self.fuzz("eventual gives-up", 1, f"--faults partition {FIND_ONLY}"))
 
+    def test_a_deleted_value_must_not_come_back(self):
+        said = self.fuzz("eventual drops-tombstones", 1, f"--faults partition {UNTIMED}")
+        self.assertRegex(said, r"(?s)no-lost-writes breaks.*wait\(\d+ ms\), for as long as replicas may lag.*delete\(")
+        self.assertIn("byte for byte", self.sh("causalcheck replay causalcheck-out/*/shrunk", 1))
+
     def test_a_store_that_counts_ticks_gets_minutes(self):
         self.fuzz("eventual repairs-slowly", 0, "--faults loss,partition", runs=15)
 

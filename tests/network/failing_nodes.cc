@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "adapters/folder/store_test.h"
+#include "tests/network/stores/planted.h"
 
 namespace {
 
@@ -50,6 +51,38 @@ causalcheck::ApiTable writes_in_order(const std::function<void()>& on_gap, const
   });
 }
 
+/// Node 0 has the only copy. The environment variable BUG plants a bug.
+causalcheck::ApiTable synced_primary(causalcheck::Node<int>& node) {
+  using Data = std::map<std::string, std::string>;
+  Data& data = node.kept<Data>();
+  const auto is_torn = std::make_shared<bool>();
+  node.state([&data] { return data.size(); });
+  node.after(std::chrono::milliseconds(37), [=] { *is_torn = is_planted("tears"); });
+  node.after(std::chrono::milliseconds(37), [=] { *is_torn = false; });
+  return causalcheck::verbs(is_torn)
+      .put([&](const std::string& key, const std::string& value, const causalcheck::Done& done) {
+        if (node.id() != 0) return done.reject("not the primary");
+        data[key] = value;
+        node.sync(done);
+        if (is_planted("acks-early")) done();
+      })
+      .get([&](const std::string& key, const causalcheck::Done& done) {
+        if (node.id() != 0) return done.reject("not the primary");
+        node.sync([done, value = data.contains(key) ? std::optional(data[key]) : std::nullopt] {
+          done(value);
+        });
+      })
+      .maintain(
+          [&data](int peer) {
+            if (peer == 1 && is_planted("forgets")) data.clear();
+          },
+          "greet")
+      .invariant([](const bool& torn) { return !torn; })
+      .contract("consistency", "linearizable")
+      .contract("kept_needs_sync", true)
+      .contract("tolerates", is_planted("overclaims") ? 1 : 0);
+}
+
 class Opaque {
   [[maybe_unused]] int hidden_ = 0;
 };
@@ -82,6 +115,13 @@ CAUSALCHECK_STORE(Nodes, FailAnAssertion, {.disposable = true}) {
 
 CAUSALCHECK_STORE(Nodes, Abort, {.disposable = true}) {
   return writes_in_order([] { std::abort(); }, "reliable");
+}
+
+CAUSALCHECK_STORE(Nodes, Sync, {.disposable = true, .faults = "crash,pause"}) {
+  using Sizes = causalcheck::States<std::size_t>;
+  return causalcheck::nodes<int>(2, &synced_primary, [](const Sizes& now, const Sizes& before) {
+    return now[0] < before[0] ? "keys are gone" : "";
+  });
 }
 
 CAUSALCHECK_STORE(Nodes, AreNotDisposable, {}) {

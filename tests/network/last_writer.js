@@ -15,6 +15,7 @@ function replica(node, is) {
   }));
   node.every(is('repairs-slowly') ? 20 : 200, () => {
     ++ticks;
+    if (is('drops-tombstones')) rows.forEach((row, key) => node.monotonic() > row.deletedAt + 5000 && rows.delete(key));
     if (is('repairs-slowly') ? ticks % 3000 === 0 : !is('gives-up') || ticks < wroteAt + 60) spread();
   });
   if (is('sweeps')) node.every(900_000, () => is('sweeps-all') && rows.clear());
@@ -28,6 +29,7 @@ function replica(node, is) {
     if (is('fails-late') && kept.clock >= 100) throw new Error('no snapshot');
     const time = Math.max(is('trusts-clock') ? 0 : kept.clock + 1, is('reads-clock') ? node.now() * 64 + (++writes % 64) : 0);
     rows.set(key, {value: is('trims') ? value?.trim() : value, time: (kept.clock = time) + node.id / 4});
+    if (is('drops-tombstones') && value === undefined) rows.get(key).deletedAt = node.monotonic();
     wroteAt = ticks;
     spread();
   };

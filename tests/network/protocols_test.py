@@ -49,10 +49,27 @@ class Protocols(ProgramTest):
         self.fuzz("linearizable needs-all", 0, "--faults loss", runs=10)
 
     def test_only_the_removed_node_is_excused(self):
-        self.assertRegex(self.shrunk("linearizable removes-another"), r"maintain\.remove\(\d\)")
+        self.assertRegex(self.shrunk("linearizable removes-another"), r"maintain\.remove\(n\d\)")
 
     def test_a_retry_does_not_hide_a_rejected_write(self):
         self.assertIn("not now", self.fuzz("linearizable rejects-late", 1))
+
+    def test_shrinking_stays_at_its_assertion(self):
+        """Once five deletes have failed, one fails too if no put precedes it. Only the line can tell these failures apart."""
+        for between, deletes in ("\n", 5), (" ", 1):
+            self.write("store.js", f"""const fs = require('node:fs');
+              require('{SOURCE}/libraries/node/api').serve((env, map = new Map(), deletes = 0, puts = 0) => env.nodes(3, (node) => {{
+                function check() {{
+                  if (deletes >= 5) fs.writeFileSync('found', '');
+                  const isEarly = deletes > 0 && puts === 0 && fs.existsSync('found');
+                  if (deletes >= 5) throw new Error('broken');{between}if (isEarly) throw new Error('broken');
+                }}
+                const checked = () => (node.after(1, check), node.sleep(2));
+                return {{get: (key) => map.get(key), put: (key, value) => (map.set(key, value), ++puts, checked()),
+                        delete: (key) => (map.delete(key), ++deletes, checked())}};
+              }}), {{disposable: true}});""")
+            said = self.sh(f"rm -f found; causalcheck fuzz 'exec:node store.js' --jobs 1 --seed 1 --runs 500 --faults none {UNTIMED}", 1)
+            self.assertEqual(said.count(": delete("), deletes, said)
 
     def test_terms_that_cannot_apply_are_refused(self):
         for text, contract in {"a whole number below": {"tolerates": 3}, "has no such way": {"removes_node": ["evict"]},

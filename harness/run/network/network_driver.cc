@@ -401,7 +401,9 @@ void NetworkDriver::record_changes() {
          .at = at,
          .ms = static_cast<double>(change.at.ms),
          .text = change_text(change.what, nodes_, holds) +
-                 (cuts_handler ? ", right after that send" : "")});
+                 (cuts_handler ? ", right after that send" : "") +
+                 (change.what.target == NetworkChange::Target::kEnding ? ", for the rest of the run"
+                                                                       : "")});
     if (!kind) continue;
     const auto later = std::ranges::upper_bound(history_.faults, at, {}, &FaultWindow::start);
     history_.faults.insert(later, {.kind = std::string(to_string(*kind)), .start = at});

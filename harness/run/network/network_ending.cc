@@ -72,7 +72,11 @@ void NetworkEnding::plan_outage(const NetworkChange& outage) {
   if (victims == 0 || std::popcount(victims) > driver_.contract().tolerates ||
       !why_not_on_network(*outage.fault, driver_.offer()).empty())
     return;
-  outage_ = {.fault = outage.fault, .to = victims, .both_ways = true, .stays_down = true};
+  outage_ = {.fault = outage.fault,
+             .to = victims,
+             .both_ways = true,
+             .stays_down = true,
+             .target = outage.target};
 }
 
 // A later call may have added the node again, but no result shows that it is a member by now.
@@ -129,6 +133,18 @@ void NetworkEnding::await_write(const ScriptEntry& entry) {
   calls().back().was_repeated = true;
   calls().back().outlasted_lag = is_lag;
   has_outlasted_lag_ = has_outlasted_lag_ || is_lag;
+}
+
+void NetworkEnding::outlast_lag() {
+  driver_.change({});
+  driver_.mark(ApiVerb::kWait, kCallPatienceMs + failover_ms_);
+  if (!driver_.flush()) return;
+  set_limits(driver_.history().faults.empty() ? 0 : now());
+  const double ms = static_cast<double>(limit_ms_) + driver_.contract().skew_ms;
+  calls().back().invocation.arguments =
+      Datum::of_list({Datum::of_number(ms), Datum::of_boolean(false)});
+  calls().back().outlasted_lag = ms <= kNetworkWaitMsMax;
+  driver_.idle(static_cast<std::int64_t>(ms));
 }
 
 /// Calls `round(patience, is_last)` until it returns true. The round may clear `is_last`.
@@ -199,7 +215,7 @@ bool NetworkEnding::have_finished(std::size_t first, bool is_last) {
   const std::string limit = grouped(static_cast<std::uint64_t>(limit_ms_));
   const std::string when =
       outage_ && absent_ != 0
-          ? fmt::format("after {} ms without {}, which the contract tolerates", limit,
+          ? fmt::format("after more than {} ms without {}, which the contract tolerates", limit,
                         nodes_text(absent_, driver_.offer().network->nodes))
           : limit + " ms after the last fault has ended";
   driver_.record_failure(

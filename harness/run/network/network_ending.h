@@ -30,6 +30,8 @@ class NetworkEnding {
 
   /// Repeats the read of `entry` until it shows the latest write.
   void await_write(const ScriptEntry& entry);
+  /// Heals the network, and waits until every node has to have the acknowledged writes.
+  void outlast_lag();
   /// Does nothing if the contract does not tolerate `outage`.
   void plan_outage(const NetworkChange& outage);
   /// Returns the report of the history, if it has been checked on the way.

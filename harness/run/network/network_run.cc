@@ -69,7 +69,9 @@ class NetworkScript {
     const bool is_change = entry.kind == ScriptEntry::Kind::kNetwork;
     const ApiVerb verb = entry.invocation.verb;
     driver_.wait_for(entry.timing, is_change ? &entry.change : nullptr);
-    if (entry.change.target == NetworkChange::Target::kEnding) {
+    if (entry.change.target == NetworkChange::Target::kLag) {
+      if (ending_) ending_->outlast_lag();
+    } else if (entry.change.target == NetworkChange::Target::kEnding) {
       if (ending_) ending_->plan_outage(entry.change);
     } else if (is_change) {
       driver_.change(entry.change);

@@ -50,6 +50,7 @@ struct NetworkChange {
     kDisks,       // syncs of the nodes `to` take `ms`
     kEnding,      // the nodes `to` have the fault while the others have to serve
     kInvariants,  // from now on, the verb is checked after each event
+    kLag,         // all is healed, for as long as replicas may lag
   };
   /// None: the links are healed, and the nodes `to` are resumed and started.
   std::optional<FaultKind> fault{};

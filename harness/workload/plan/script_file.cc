@@ -80,7 +80,9 @@ NodeMask read_nodes(const JsonNode& in) {
 }
 
 /// By NetworkChange::Target.
-std::vector<std::string> target_names() { return {"network", "disks", "ending", "invariants"}; }
+std::vector<std::string> target_names() {
+  return {"network", "disks", "ending", "invariants", "lag"};
+}
 
 void write_change(json& out, const NetworkChange& change) {
   const bool has_target = change.target != NetworkChange::Target::kNetwork;

@@ -102,7 +102,7 @@ std::string problem_with_network(const ScriptEntry& entry) {
   if (change.target == kEnding && !(change.fault && kToleratedFaults.contains(*change.fault))) {
     return "needs one of these faults for its ending: " + to_string(kToleratedFaults);
   }
-  if (change.fault && (change.target == kInvariants ||
+  if (change.fault && (change.target == kInvariants || change.target == kLag ||
                        (change.target == kDisks && change.fault != FaultKind::kDelay))) {
     return R"(has a fault that does not fit its "target")";
   }

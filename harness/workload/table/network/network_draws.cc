@@ -59,6 +59,10 @@ class NetworkDraws {
       add_in_sequence();
     } else if (has_idle_time()) {
       add_around_idle_time();
+    } else if (outlasts_lag()) {
+      add_calls(calls_.size() - std::min<std::size_t>(calls_.size() / 2, 10));
+      add_change({.target = NetworkChange::Target::kLag}, false);
+      add_outage(0);
     } else {
       add_with_faults();
     }
@@ -83,7 +87,8 @@ class NetworkDraws {
     choose_maintenance();
     if (calls_.size() > kCallsOfAShortRunMax) return add_long_run();
     if (kinds_.empty()) return add_mixture();
-    if (is_real_time() ? seed_ % 2 == 1 : draws_.one_in(12 + ticks_in(20))) return add_outage();
+    if (is_real_time() ? seed_ % 2 == 1 : draws_.one_in(12 + ticks_in(20)))
+      return add_outage(calls_.size() / 2);
     const bool fails_over = pace_.failover_ms > kCallPatienceMs + 2 * pace_.call_ms;
     if (!is_real_time() && draws_.one_in(fails_over ? 4 : 8)) make_rough();
     const std::uint32_t lot = draws_.below(8);
@@ -117,6 +122,15 @@ class NetworkDraws {
     return !is_real_time() && !aim_of(seed_) && seed_ % period == 23;
   }
 
+  /// Without session guarantees, a write has to win only against what every node had time to get.
+  [[nodiscard]] bool outlasts_lag() {
+    constexpr std::uint32_t kLagMs = 600'000;
+    if (menu_.contract.sees_latest() || menu_.contract.reads_own_writes || is_real_time() ||
+        kinds_.empty() || aim_of(seed_))
+      return false;
+    return draws_.one_in(16 + ticks_in(kLagMs) / 200 + ticks_in(pace_.longest_timer_ms) / 20);
+  }
+
   /// Every timer fires before the last calls, also one that counts the ticks of another.
   void add_around_idle_time() {
     constexpr std::uint32_t kMinuteMs = 61'000;
@@ -145,8 +159,8 @@ class NetworkDraws {
   }
 
   /// One fault lasts for seconds. Few calls follow it, since a later write may repair its harm.
-  void add_outage() {
-    add_calls(calls_.size() / 2);
+  void add_outage(std::size_t calls_before) {
+    add_calls(calls_before);
     add_lasting_fault();
     add_calls(calls_.size() * draws_.between(2, 4) / 4);
     gap_ = draws_.one_of(is_real_time() ? kRealTimeOutagesMs : kOutagesMs);

@@ -14,6 +14,10 @@
 namespace causalcheck {
 namespace {
 
+bool outlasts_lag(const ScriptEntry& entry) {
+  return entry.change.target == NetworkChange::Target::kLag;
+}
+
 class NodeDraws {
  public:
   NodeDraws(const ApiMenu& menu, FaultSet allowed, bool is_sequential, const Plan& plan)
@@ -26,6 +30,7 @@ class NodeDraws {
     const std::size_t settle = settle_in(given);
     const bool has_faults = !faults_in(given).empty();
     const bool ends_in_outage = has_outage();
+    const bool keeps_members = ends_in_outage || std::ranges::any_of(given, &outlasts_lag);
     // A retry at the next node would hide the effect of a write that was rejected.
     const bool tries_once = menu_.contract.is_linearizable && !is_sequential_ && draws_.one_in(12);
     const bool varies_syncs = menu_.contract.kept_needs_sync && has_faults && !draws_.one_in(4);
@@ -36,7 +41,7 @@ class NodeDraws {
     for (ScriptEntry& entry : std::span(given).first(settle)) {
       Invocation& call = entry.invocation;
       if (menu_.contract.takes_node(call)) {
-        if (is_sequential_ || (ends_in_outage && menu_.contract.removes_node(call))) continue;
+        if (is_sequential_ || (keeps_members && menu_.contract.removes_node(call))) continue;
         call.arguments = Datum::of_list({Datum::of_number(node_for(call))});
       }
       entry.timing.tries_once = tries_once && entry.writes() && draws_.one_in(2);
@@ -59,7 +64,7 @@ class NodeDraws {
   /// A check must not open a session, and an idle time has too many events.
   [[nodiscard]] bool can_check_events(const CallScript& given) const {
     const auto idles = [](const ScriptEntry& entry) {
-      return entry.invocation.verb == ApiVerb::kWait;
+      return entry.invocation.verb == ApiVerb::kWait || outlasts_lag(entry);
     };
     return menu_.offer.checks_events && !menu_.offer.takes_tokens.value_or(false) &&
            std::ranges::count(menu_.methods, ApiVerb::kInvariant, &Invocation::verb) > 0 &&
