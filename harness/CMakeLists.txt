@@ -444,7 +444,9 @@ causalcheck_add_library(
     workload/table/maelstrom_draws.cc workload/table/maelstrom_draws.h
     workload/table/method_draws.cc workload/table/method_draws.h
     workload/table/network/network_draws.cc workload/table/network/network_draws.h
+    workload/table/network/network_entries.cc workload/table/network/network_entries.h
     workload/table/network/node_draws.cc workload/table/network/node_draws.h
+    workload/table/network/rough_links.cc workload/table/network/rough_links.h
     workload/table/network/network_offer.cc workload/table/network/network_offer.h
     workload/table/probing_calls.cc workload/table/probing_calls.h
     workload/table/offer.cc workload/table/offer.h

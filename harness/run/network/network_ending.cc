@@ -306,8 +306,12 @@ void NetworkEnding::call_everywhere(const std::vector<Invocation>& probes, bool 
   const ClientId nodes = driver_.offer().network->nodes;
   repeat_rounds([&](std::int64_t patience_ms, bool& is_last) {
     const std::size_t first = calls().size();
+    // A failure then shows the response of each node, and not only that of the last one tried.
+    const bool tries_once =
+        is_last && patience_ != ScriptEntry::Await::kNo && !driver_.contract().has_tokens;
     for (const Invocation& probe : probes) {
-      for (ClientId client = 0; client < nodes; ++client) driver_.call(probe, client, patience_ms);
+      for (ClientId client = 0; client < nodes; ++client)
+        driver_.call(probe, client, patience_ms, tries_once);
     }
     is_last = is_last && !was_round_starved();
     if (!driver_.flush()) return false;

@@ -68,7 +68,11 @@ class NetworkScript {
   bool make(const ScriptEntry& entry) {
     const bool is_change = entry.kind == ScriptEntry::Kind::kNetwork;
     const ApiVerb verb = entry.invocation.verb;
-    driver_.wait_for(entry.timing, is_change ? &entry.change : nullptr);
+    if (entry.timing.trigger == NetworkTiming::Trigger::kOwnCall) {
+      driver_.await(client_of(entry), entry.timing.after_ms);
+    } else {
+      driver_.wait_for(entry.timing, is_change ? &entry.change : nullptr);
+    }
     if (entry.change.target == NetworkChange::Target::kLag) {
       if (ending_) ending_->outlast_lag();
     } else if (entry.change.target == NetworkChange::Target::kEnding) {

@@ -16,14 +16,17 @@ constexpr std::size_t kEntriesTriedInPairs = 24;
 
 /// `script` without some entries, whose waits go to the next one.
 CallScript without_keeping_time(const CallScript& script, std::size_t first, std::size_t count) {
+  const auto is_only_a_limit = [](const ScriptEntry& entry) {
+    return entry.timing.trigger == NetworkTiming::Trigger::kOwnCall;
+  };
   std::uint64_t ms = 0;
   for (std::size_t i = first; i <= first + count && i < script.size(); ++i)
-    ms += script[i].timing.after_ms;
+    ms += is_only_a_limit(script[i]) ? 0 : script[i].timing.after_ms;
   CallScript rest = without(script, first, count);
-  if (first < rest.size()) {
-    rest[first].timing.after_ms =
-        static_cast<std::uint32_t>(std::min<std::uint64_t>(ms, kNetworkWaitMsMax));
-  }
+  if (first >= rest.size() || ms == 0) return rest;
+  if (is_only_a_limit(rest[first])) rest[first].timing.trigger = NetworkTiming::Trigger::kNone;
+  rest[first].timing.after_ms =
+      static_cast<std::uint32_t>(std::min<std::uint64_t>(ms, kNetworkWaitMsMax));
   return rest;
 }
 
@@ -42,7 +45,7 @@ std::vector<ScriptEntry> plainer_network_entries(const ScriptEntry& entry, std::
   if (entry.timing.trigger != NetworkTiming::Trigger::kNone) {
     add().timing = {.wait_ms = entry.timing.wait_ms};
     add().timing = {.after_ms = entry.timing.after_ms, .wait_ms = entry.timing.wait_ms};
-    add().timing.count = 1;
+    if (entry.timing.counts_messages()) add().timing.count = 1;
   }
   for (const std::uint32_t ms : shorter_times(entry.timing.after_ms)) add().timing.after_ms = ms;
   // That of ApiVerb::kSettle says how long a correct store may need.

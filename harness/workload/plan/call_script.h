@@ -67,9 +67,10 @@ struct NetworkChange {
 
 /// When an entry happens on a simulated network, in virtual time.
 struct NetworkTiming {
-  enum class Trigger : std::uint8_t { kNone, kSend, kReceipt };
+  enum class Trigger : std::uint8_t { kNone, kSend, kReceipt, kOwnCall };
   std::uint32_t after_ms = 0;  // since the entry before it
-  /// It happens earlier, once `node` has sent or received `count` messages.
+  /// It happens earlier, once `node` has sent or received `count` messages, or once the previous
+  /// call of its client has ended.
   Trigger trigger = Trigger::kNone;
   std::uint32_t node = 0;
   std::uint32_t count = 0;
@@ -77,6 +78,9 @@ struct NetworkTiming {
   std::optional<std::uint32_t> wait_ms{};
   bool tries_once = false;  // a rejected call goes to no other node
 
+  [[nodiscard]] bool counts_messages() const {
+    return trigger == Trigger::kSend || trigger == Trigger::kReceipt;
+  }
   bool operator==(const NetworkTiming&) const = default;
 };
 

@@ -114,7 +114,8 @@ void write_timing(json& out, const NetworkTiming& timing) {
   if (timing.after_ms != 0) out["after_ms"] = timing.after_ms;
   if (timing.wait_ms) out["wait_ms"] = *timing.wait_ms;
   if (timing.tries_once) out["tries_once"] = true;
-  if (timing.trigger == NetworkTiming::Trigger::kNone) return;
+  if (timing.trigger == NetworkTiming::Trigger::kOwnCall) out["or_after_own_call"] = true;
+  if (!timing.counts_messages()) return;
   out[kTriggerMembers.at(static_cast<std::size_t>(timing.trigger))] = timing.count;
   out["node"] = timing.node;
 }
@@ -123,6 +124,7 @@ NetworkTiming read_timing(JsonMembers<>& in) {
   NetworkTiming timing;
   in["after_ms"].read(timing.after_ms);
   in["wait_ms"].read(timing.wait_ms);
+  if (in["or_after_own_call"].flag()) timing.trigger = NetworkTiming::Trigger::kOwnCall;
   timing.tries_once = in["tries_once"].flag();
   for (std::size_t i = 1; i < kTriggerMembers.size(); ++i) {
     if (!in[kTriggerMembers.at(i)]) continue;

@@ -90,8 +90,7 @@ std::string problem_with_network(const ScriptEntry& entry) {
   if (std::max(timing.after_ms, timing.wait_ms.value_or(0)) > kNetworkWaitMsMax) {
     return fmt::format("waits for more than {} ms", kNetworkWaitMsMax);
   }
-  if (timing.trigger != NetworkTiming::Trigger::kNone &&
-      (timing.count == 0 || timing.node >= kRealTimeNodesMax)) {
+  if (timing.counts_messages() && (timing.count == 0 || timing.node >= kRealTimeNodesMax)) {
     return R"(needs a "node", and a number of its messages from 1 on)";
   }
   const NetworkChange& change = entry.change;

@@ -90,6 +90,7 @@ class ApiScriptMaker {
                          ? kQueueCallsMax / 2
                          : std::max<std::size_t>(4, std::min<std::size_t>(layout_.length / 2,
                                                                           options_.events * 3 / 4));
+    if (is_rough_) layout_.length = std::max<std::size_t>(layout_.length, options_.events * 5 / 8);
     layout_.has_several_clients = true;
     // A client whose call hangs at a node that is cut off has to give it up before its next one.
     const bool has_spare_clients = menu_.contract.sees_latest() || draws_.one_in(4);
@@ -311,7 +312,7 @@ class ApiScriptMaker {
                draws_.one_in(rarity)) {
       choose_many_keys(draws_.one_of<6>({20, 20, 40, 40, 80, 160}));
     } else {
-      choose_keys(layout_.overlaps);
+      choose_keys(layout_.overlaps || is_rough_);
     }
     if (variety_.keys && layout_.spaces.size() == 1 && !may_lose_writes)
       arguments_.try_near_capacity();
@@ -332,6 +333,9 @@ class ApiScriptMaker {
       if (expires && method.verb == ApiVerb::kWait && !methods_.uses(method.verb))
         methods_.use(method);
     }
+    // A write that is half done shows only to the reads before the next one.
+    for (int i = 0; is_rough_ && i < 2; ++i)
+      methods_.use(*std::ranges::find(menu_.methods, ApiVerb::kGet, &Invocation::verb));
     weigh_methods();
     if (arguments_.keys().size() > kFewKeysMax && methods_.uses(ApiVerb::kPut) &&
         !faults_.has_long_faults()) {
@@ -540,6 +544,7 @@ class ApiScriptMaker {
   ArgumentDraws arguments_;
   FaultDraws faults_;
   FaultSet network_faults_;
+  const bool is_rough_ = !network_faults_.empty() && has_rough_links(menu_, plan_.seed);
   MethodDraws methods_{draws_, menu_};
   RunLayout layout_{};
   bool is_sequential_ = false;  // each call needs the result of the one before

@@ -6,6 +6,10 @@
 
 namespace causalcheck {
 
+/// Whether this run of nodes has all faults at once, on slow and lossy links. It should have few
+/// keys.
+[[nodiscard]] bool has_rough_links(const ApiMenu& menu, std::uint64_t seed);
+
 /// Disarms `plan`, and returns the faults for its network.
 [[nodiscard]] FaultSet take_network_faults(const PlanOptions& options, const ApiMenu& menu,
                                            Plan& plan);

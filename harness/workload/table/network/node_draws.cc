@@ -33,7 +33,7 @@ class NodeDraws {
     const bool keeps_members = ends_in_outage || std::ranges::any_of(given, &outlasts_lag);
     // A retry at the next node would hide the effect of a write that was rejected.
     const bool tries_once = menu_.contract.is_linearizable && !is_sequential_ && draws_.one_in(12);
-    const bool varies_syncs = menu_.contract.kept_needs_sync && has_faults && !draws_.one_in(4);
+    const bool varies_syncs = menu_.contract.kept_needs_sync && has_faults && !draws_.one_in(8);
     script_.reserve(given.size() + 2);
     if (can_check_events(given) && draws_.one_in(2))
       add({.target = NetworkChange::Target::kInvariants});
@@ -47,7 +47,7 @@ class NodeDraws {
       entry.timing.tries_once = tries_once && entry.writes() && draws_.one_in(2);
       const bool heals =
           entry.kind == ScriptEntry::Kind::kNetwork && entry.change == NetworkChange{};
-      if (varies_syncs && entry.writes() && draws_.one_in(writes_per_slow_disk_)) add_slow_disk();
+      if (varies_syncs && entry.writes()) add_slow_disk(std::span(&entry + 1, &given[settle]));
       script_.push_back(std::move(entry));
       if (varies_syncs && heals) add_usual_sync_time();
     }
@@ -86,12 +86,25 @@ class NodeDraws {
          .target = NetworkChange::Target::kDisks});
   }
 
-  void add_slow_disk() {
-    if (!allowed_.contains(FaultKind::kDelay)) return;
+  /// It is mostly that of a node which crashes before the next call of `later`.
+  void add_slow_disk(std::span<const ScriptEntry> later) {
+    NodeMask crashing = 0;
+    for (auto entry = later.begin(); entry != later.end() && !entry->is_call() && crashing == 0;
+         ++entry) {
+      if (entry->change.fault == FaultKind::kCrash) crashing = entry->change.to;
+    }
+    if (!allowed_.contains(FaultKind::kDelay) ||
+        (crashing == 0 && !draws_.one_in(writes_per_slow_disk_)))
+      return;
+    NodeMask slow = draws_.one_in(3) ? some_nodes() : 1U << draws_.below(nodes_);
+    if (crashing != 0) {
+      slow = (slow & crashing) != 0 ? slow & crashing : crashing;
+      add({.ms = 1, .target = NetworkChange::Target::kDisks});
+    }
     const std::uint32_t most =
-        draws_.one_in(2) ? 40 : std::clamp(2 * menu_.network.failover_ms, 100U, 4000U);
+        !draws_.one_in(8) ? 60 : std::clamp(2 * menu_.network.failover_ms, 100U, 4000U);
     add({.fault = FaultKind::kDelay,
-         .to = draws_.one_in(3) ? some_nodes() : 1U << draws_.below(nodes_),
+         .to = slow,
          .ms = static_cast<std::int32_t>(draws_.between(most / 8, most)),
          .target = NetworkChange::Target::kDisks});
   }
