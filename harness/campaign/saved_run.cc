@@ -12,6 +12,7 @@
 #include <system_error>
 #include <utility>
 
+#include "checker/explain/network_story.h"
 #include "harness/campaign/campaign_shrink.h"
 #include "harness/support/files/files.h"
 #include "harness/support/files/out_folder.h"
@@ -51,7 +52,9 @@ Attempt<std::vector<std::string>> fill(
   }
   std::vector<std::string> problems = add(folder);
   for (const auto& [file, bytes] :
-       {std::pair(kReportFile, &artifact.report), std::pair(kPageFile, &artifact.page)}) {
+       {std::pair(kReportFile, &artifact.report), std::pair(kPageFile, &artifact.page),
+        std::pair(kMessagesFile, &artifact.messages)}) {
+    if (bytes == &artifact.messages && bytes->empty()) continue;
     const auto written = write_file_atomically(folder + '/' + file, *bytes);
     if (!written) problems.push_back(written.error().text);
   }

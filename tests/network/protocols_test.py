@@ -33,6 +33,7 @@ class Protocols(ProgramTest):
         self.assertIn("an invariant breaks: a count went back", said)
         self.assertRegex(said, r"(?s)(n\d) is now \{ merges: 1 \}.*\1 is now \{ merges: \d \}\s+the invariant fails")
         self.assertIn("is now { merges: 1 }", self.sh("cat causalcheck-out/*/shrunk/report.html"))
+        self.assertIn("is now { merges: 1 }", self.sh("cat causalcheck-out/*/messages.txt"))
         self.assertIn("a count went back", self.sh("causalcheck check causalcheck-out/*/shrunk/history.jsonl", 1))
 
     def test_the_verb_is_checked_between_two_events(self):
