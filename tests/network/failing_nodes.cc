@@ -59,7 +59,7 @@ causalcheck::ApiTable synced_primary(causalcheck::Node<int>& node) {
   node.state([&data] { return data.size(); });
   node.after(std::chrono::milliseconds(37), [=] { *is_torn = is_planted("tears"); });
   node.after(std::chrono::milliseconds(37), [=] { *is_torn = false; });
-  return causalcheck::verbs(is_torn)
+  return causalcheck::verbs(std::make_shared<std::monostate>())
       .put([&](const std::string& key, const std::string& value, const causalcheck::Done& done) {
         if (node.id() != 0) return done.reject("not the primary");
         data[key] = value;
@@ -77,7 +77,7 @@ causalcheck::ApiTable synced_primary(causalcheck::Node<int>& node) {
             if (peer == 1 && is_planted("forgets")) data.clear();
           },
           "greet")
-      .invariant([](const bool& torn) { return !torn; })
+      .invariant([is_torn] { return !*is_torn; })
       .contract("consistency", "linearizable")
       .contract("kept_needs_sync", true)
       .contract("tolerates", is_planted("overclaims") ? 1 : 0);

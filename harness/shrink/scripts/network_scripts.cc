@@ -39,7 +39,8 @@ std::vector<std::uint32_t> shorter_times(std::uint32_t ms) {
   return times;
 }
 
-std::vector<ScriptEntry> plainer_network_entries(const ScriptEntry& entry, std::uint32_t nodes) {
+std::vector<ScriptEntry> plainer_network_entries(const ScriptEntry& entry, std::uint32_t nodes,
+                                                 FaultSet of_script) {
   std::vector<ScriptEntry> all;
   const auto add = [&]() -> ScriptEntry& { return all.emplace_back(entry); };
   if (entry.timing.trigger != NetworkTiming::Trigger::kNone) {
@@ -62,6 +63,10 @@ std::vector<ScriptEntry> plainer_network_entries(const ScriptEntry& entry, std::
     std::erase(all, entry);
     return all;
   }
+  // Only its wait may matter, and one reordering may do the work of two faults.
+  add().change = {.from = change.from, .to = change.to};
+  if (is_of_network && change.fault == FaultKind::kDelay && of_script.contains(FaultKind::kReorder))
+    add().change.fault = FaultKind::kReorder;
   add().change.stays_down = false;
   add().change.both_ways = false;
   if (change.both_ways) {
@@ -92,12 +97,13 @@ std::vector<ScriptEntry> plainer_network_entries(const ScriptEntry& entry, std::
 void reduce_network_script(ScriptTrials& trials, std::uint32_t nodes) {
   const auto size = [&] { return trials.is_spent() ? 0 : trials.script().size(); };
   const auto make_plainer = [&](std::size_t place) {
-    return std::ranges::any_of(plainer_network_entries(trials.script()[place], nodes),
-                               [&](const ScriptEntry& entry) {
-                                 CallScript script = trials.script();
-                                 script[place] = entry;
-                                 return trials.attempt(script);
-                               });
+    return std::ranges::any_of(
+        plainer_network_entries(trials.script()[place], nodes, faults_in(trials.script())),
+        [&](const ScriptEntry& entry) {
+          CallScript script = trials.script();
+          script[place] = entry;
+          return trials.attempt(script);
+        });
   };
   for (CallScript before; size() > 0 && before != trials.script();) {
     before = trials.script();
