@@ -49,6 +49,14 @@ class Protocols(ProgramTest):
         self.assertIn("progress without a node", self.fuzz("linearizable needs-all", 0, runs=10, tolerates=None))
         self.fuzz("linearizable needs-all", 0, "--faults loss", runs=10)
 
+    def test_a_script_that_reads_only_at_the_absent_node_accuses_nobody(self):
+        script = [{"invoke": "put", "args": ["a", "v1"]}, {"network": "pause", "to": [0], "target": "ending"},
+                  {"invoke": "settle", "awaits": "link"}, {"invoke": "get", "args": ["a"]}]
+        for bug, code in ("", 0), ("needs-all", 1):
+            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "script": script,
+                                                "backend": f"exec:node {SOURCE}/tests/network/majority.js linearizable {bug}"}))
+            self.sh("causalcheck replay plan.json", code)
+
     def test_only_the_removed_node_is_excused(self):
         self.assertRegex(self.shrunk("linearizable removes-another"), r"maintain\.remove\(n\d\)")
 

@@ -49,7 +49,7 @@ NetworkEnding::NetworkEnding(NetworkDriver& driver, std::span<const ScriptEntry>
     : driver_(driver),
       patience_(entries.front().awaits),
       failover_ms_(patience_of(entries.front())),
-      reads_(entries.subspan(1)),
+      reads_(entries.begin() + 1, entries.end()),
       lag_ms_(lag_ms) {}
 
 bool NetworkEnding::is_absent(const ApiCall& call) const {
@@ -249,7 +249,21 @@ bool NetworkEnding::awaits_replica(std::size_t first) {
   return false;
 }
 
+// The few reads of a shrunk script could all end at an absent node, whatever the others would do.
+void NetworkEnding::add_missing_readers() {
+  const ClientId nodes = driver_.offer().network->nodes;
+  for (ClientId node = 0; node < nodes; ++node) {
+    const auto is_at_node = [&](const ScriptEntry& read) {
+      return client_of(read) % nodes == node;
+    };
+    if (std::ranges::any_of(reads_, is_at_node)) continue;
+    reads_.push_back(reads_.front());
+    reads_.back().client = client_label(node);
+  }
+}
+
 void NetworkEnding::read_until_agreed() {
+  if (absent_ != 0) add_missing_readers();
   constexpr std::uint32_t kRoundsUnchecked = 4;
   const bool may_lag = !driver_.contract().sees_latest();
   if (may_lag && !is_claimed(driver_.history().declared, Guarantee::kConvergence)) return;

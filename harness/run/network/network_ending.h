@@ -25,7 +25,7 @@ namespace causalcheck {
 /// the starvation goes on, the run is cut off.
 class NetworkEnding {
  public:
-  /// `entries` are ApiVerb::kSettle and the reads after it. They and `driver` outlive this object.
+  /// `entries` are ApiVerb::kSettle and the reads after it. `driver` outlives this object.
   NetworkEnding(NetworkDriver& driver, std::span<const ScriptEntry> entries, std::int64_t lag_ms);
 
   /// Repeats the read of `entry` until it shows the latest write.
@@ -53,6 +53,7 @@ class NetworkEnding {
   void excuse_removed_nodes();
   void begin_outage();
   void probe_during_outage(const Invocation& write);
+  void add_missing_readers();
   void read_until_agreed();
   std::vector<Invocation> unanswered_methods();
   void call_everywhere(const std::vector<Invocation>& probes, bool may_all_reject);
@@ -60,7 +61,7 @@ class NetworkEnding {
   NetworkDriver& driver_;
   const ScriptEntry::Await patience_;
   const std::int64_t failover_ms_;
-  const std::span<const ScriptEntry> reads_;
+  CallScript reads_;
   const std::int64_t lag_ms_;
   std::int64_t first_pause_ = 0;
   std::int64_t expected_ms_ = 0;  // the time to recover, going by the timers
