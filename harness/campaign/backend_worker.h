@@ -252,6 +252,7 @@ class BackendWorker final : public Worker {
     return &runner().bare_history();
   }
   void name_cause(RunResult& result);
+  void drop_needless_overlaps(RunResult& result);
   void name_faults(RunResult& result);
   Cause reduce_failure(RunResult& result);
   void find_level(RunResult& result);

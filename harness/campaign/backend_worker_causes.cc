@@ -1,6 +1,7 @@
 // The part of a BackendWorker that tells its failures apart.
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "checker/model/model.h"
@@ -8,6 +9,7 @@
 #include "harness/shrink/causes/needed_faults.h"
 #include "harness/shrink/scripts/contract_bounds.h"
 #include "harness/store/speaks_exec.h"
+#include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
 namespace {
@@ -23,6 +25,11 @@ bool has_new_wrong_result(const Report& report, const std::vector<KnownFailure>&
   return wrong && !has_known_line(*wrong, known);
 }
 
+bool is_race(const Report& report) {
+  const std::optional<Violation>& wrong = report[Guarantee::kModel].violation;
+  return wrong && wrong->failure && !wrong->failure->race.empty();
+}
+
 }  // namespace
 
 // Gives a wrong result its cause, unless its whole kind is accepted.
@@ -35,12 +42,36 @@ void BackendWorker::name_cause(RunResult& result) {
   }
 }
 
+// A known bug of nodes may show among overlapping calls by chance, which would be a new kind of
+// failure. If the calls also fail one after another, that becomes the last run.
+void BackendWorker::drop_needless_overlaps(RunResult& result) {
+  if (recorded_.entry || !is_on_network(runner().bare_history()) ||
+      !has_new_wrong_result(result.report, options_.known) || !is_race(result.report))
+    return;
+  Plan plan = plan_;
+  for (ScriptEntry& entry : std::span(plan.script).first(settle_in(plan.script))) {
+    if (entry.timing.wait_ms == 0U) entry.timing.wait_ms.reset();
+  }
+  auto last =
+      std::exchange(session_, std::make_unique<Watched>(*backend_, session_->options, *watches_));
+  RunResult tried = trial(plan);
+  has_stuck_call_ = abandoned();
+  if (!has_wrong_result(tried.report, {}) || is_race(tried.report)) {
+    session_ = std::move(last);
+    return;
+  }
+  plan_ = std::move(plan);
+  result.report = std::move(tried.report);
+  name_cause(result);
+}
+
 // Whether a known line accepts a failure depends on the faults that it needs, so this has a time of
 // its own. The last run stays as it is.
 void BackendWorker::name_faults(RunResult& result) {
   if (result.report.verdict != Verdict::kBreaks || abandoned() ||
       !can_name_faults(runner().bare_history(), *backend_))
     return;
+  drop_needless_overlaps(result);
   FailedScript failed{runner().explicit_plan(plan_), runner().history(), result.report};
   failed.may_be_rare = false;
   const FaultPowers powers = powers_of(*backend_);
