@@ -171,8 +171,7 @@ void NetworkDriver::change_links(const NetworkChange& change) {
               : change.fault == FaultKind::kReorder   ? kReorder
               : change.fault == FaultKind::kDuplicate ? kCopy
                                                       : kDrop;
-  if (change.fault == FaultKind::kPartition &&
-      (delivers_all(contract_) || contract_.links == ContractTerms::Links::kTcp)) {
+  if (change.fault == FaultKind::kPartition && holds_messages(*change.fault, contract_)) {
     step.mode = kDelay;
     step.ms = kUntilHealedMs;
   }
@@ -386,7 +385,7 @@ void NetworkDriver::record_changes() {
   for (const std::uint32_t fault : report_.hits) {
     if (fault > 0 && fault <= changes_.size()) changes_[fault - 1].has_hit = true;
   }
-  const bool holds = delivers_all(contract_) || contract_.links == ContractTerms::Links::kTcp;
+  const bool holds = holds_messages(FaultKind::kPartition, contract_);
   for (Change& change : changes_) {
     if (!change.has_hit || change.at.tick == 0 || std::exchange(change.is_recorded, true)) continue;
     const Position at = position_at(change.at);
@@ -405,6 +404,7 @@ void NetworkDriver::record_changes() {
                  (change.what.target == NetworkChange::Target::kEnding ? ", for the rest of the run"
                                                                        : "")});
     if (!kind) continue;
+    has_held_ = has_held_ || holds_messages(*kind, contract_);
     const auto later = std::ranges::upper_bound(history_.faults, at, {}, &FaultWindow::start);
     history_.faults.insert(later, {.kind = std::string(to_string(*kind)), .start = at});
   }
@@ -417,7 +417,9 @@ void NetworkDriver::take_failure() {
                                        .ms = static_cast<double>(report_.now.ms),
                                        .text = std::move(text)});
   };
-  if (report_.storm) {
+  if (has_backlog()) {
+    has_failed_ = true;
+  } else if (report_.storm) {
     record_failure(
         kMessageStorm,
         "the nodes send messages without end: more and more of them, the last one from " +

@@ -61,11 +61,16 @@ class NetworkDriver {
   [[nodiscard]] const model::Contract& contract() const { return contract_; }
   /// The last one. It has the clock, the timers and the depth.
   [[nodiscard]] const NetworkReport& report() const { return report_; }
+  /// Whether the run has ended because the messages that faults held back have filled the queue.
+  [[nodiscard]] bool has_backlog() const {
+    return report_.storm && report_.depth < kStormDepth && has_held_;
+  }
   /// That of a request, if the adapter has exited or hung.
   [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 
  private:
   static constexpr std::size_t kNoCall = SIZE_MAX;
+  static constexpr std::uint32_t kStormDepth = 8;  // below it, only a full queue counts as a storm
 
   struct Change {
     NetworkChange what{};
@@ -111,6 +116,7 @@ class NetworkDriver {
   std::set<Datum> elements_{};                             // of a set that only grows
   std::deque<Invocation> renumbered_{};
   bool waits_for_crash_ = false;
+  bool has_held_ = false;
   NodeMask down_ = 0;
   NodeMask paused_ = 0;
   NodeMask slow_disks_ = 0;

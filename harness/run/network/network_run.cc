@@ -11,8 +11,10 @@
 
 #include "checker/explain/call_text.h"
 #include "checker/judge/failure_cause.h"
+#include "checker/judge/model_report.h"
 #include "checker/model/map_state.h"
 #include "checker/model/model.h"
+#include "harness/run/inconclusive.h"
 #include "harness/run/network/network_driver.h"
 #include "harness/run/network/network_ending.h"
 #include "harness/support/text/words.h"
@@ -57,7 +59,14 @@ class NetworkScript {
     if (driver_.flush()) check_depth();
     const bool has_lost_request = driver_.error().has_value();
     if (failure_in(driver_.history()) != nullptr || has_lost_request) report_.reset();
-    return {driver_.finish(), std::move(report_), has_lost_request};
+    History history = driver_.finish();
+    if (driver_.has_backlog()) {
+      report_ = judge_against_model(history);
+      cut_off_by(
+          "a million messages have piled up behind a fault; make the nodes repeat them less often",
+          *report_);
+    }
+    return {std::move(history), std::move(report_), has_lost_request};
   }
 
  private:

@@ -10,6 +10,7 @@
 #include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/network/network_entries.h"
+#include "harness/workload/table/network/network_offer.h"
 
 namespace causalcheck {
 namespace {
@@ -158,7 +159,11 @@ class NetworkDraws : NetworkEntries {
       victim();
       add_lasting_fault();
       gap_ = 2 * pace_.failover_ms;
-      add_calls(draws_.below(most));
+      // Each call that is stuck may repeat its messages, so a backlog grows with the square of
+      // this.
+      const bool holds = holds_messages(*script_.back().change.fault, menu_.contract);
+      add_calls(draws_.below(
+          holds ? std::min<std::size_t>(most, 2 * std::size_t{kCallsOfAShortRunMax}) : most));
       add_change({}, false);
     }
   }

@@ -136,6 +136,13 @@ bool delivers_all(const ContractTerms& contract) {
   return contract.links == kAtLeastOnce || contract.links == kReliable || contract.links == kFifo;
 }
 
+bool holds_messages(FaultKind kind, const ContractTerms& contract) {
+  using enum FaultKind;
+  if (kind == kPartition)
+    return delivers_all(contract) || contract.links == ContractTerms::Links::kTcp;
+  return kind == kCrash ? delivers_all(contract) : kind != kLoss && kind != kReset && kind != kSkew;
+}
+
 bool is_called_on_network(ApiVerb verb) {
   const ApiGroup group = row_of(verb).group;
   return group != ApiGroup::kExpiry && group != ApiGroup::kWatch &&

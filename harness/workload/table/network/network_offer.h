@@ -25,6 +25,8 @@ namespace causalcheck {
 
 /// Whether every message has to arrive, so that partitions and crashes only delay it.
 [[nodiscard]] bool delivers_all(const ContractTerms& contract);
+/// Whether messages can pile up while this fault lasts.
+[[nodiscard]] bool holds_messages(FaultKind kind, const ContractTerms& contract);
 
 /// Whether nodes get calls of this verb.
 [[nodiscard]] bool is_called_on_network(ApiVerb verb);
