@@ -93,7 +93,8 @@ class Replica {
   }
 
   void receive(int from, const Query& query) {
-    node_.send(from, Reply{query.request, kept_.data[query.key]});
+    // A crash frees the tag of an unsynced put for another value.
+    disk_.send(from, Reply{query.request, kept_.data[query.key]});
   }
 
   void receive(int from, const Store& store) {
