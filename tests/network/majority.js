@@ -35,6 +35,11 @@ function replica(node, is) {
   });
   node.after(37, () => (isTorn = is('tears') && life > 1));
   node.after(37, () => (isTorn = false));
+  const startedAt = node.monotonic();
+  function failAfterRestart(way) {
+    const isWarmingUp = is('warms-up') && node.monotonic() < startedAt + 3000;
+    if (life > 1 && (is(`${way}-stays-broken`) || isWarmingUp)) throw new Error('the members are not loaded');
+  }
   return {
     async put(key, value) {
       const latest = await majority(key);
@@ -47,8 +52,14 @@ function replica(node, is) {
       return latest?.value;
     },
     maintain: {
-      ping(peer) { if (is('pings-badly') && peer === 2 && node.id === 1) rows.clear(); },
-      remove: (peer) => node.send(is('removes-another') ? (peer + 1) % 3 : peer, {leave: true}),
+      ping(peer) {
+        failAfterRestart('ping');
+        if (is('pings-badly') && peer === 2 && node.id === 1) rows.clear();
+      },
+      remove(peer) {
+        failAfterRestart('remove');
+        node.send(is('removes-another') ? (peer + 1) % 3 : peer, {leave: true});
+      },
     },
     invariant: () => (is('asks-in-invariant') ? majority('a').then(() => true) : !isTorn),
     state: () => ({merges}),

@@ -69,6 +69,13 @@ class Protocols(ProgramTest):
     def test_only_the_removed_node_is_excused(self):
         self.assertRegex(self.shrunk("linearizable removes-another"), r"maintain\.remove\(n\d\)")
 
+    def test_a_way_that_takes_a_node_has_to_work_again(self):
+        self.fuzz("linearizable warms-up", 0, "--faults crash")
+        for way in "ping", "remove":
+            with self.subTest(way):
+                self.assertRegex(self.fuzz(f"linearizable {way}-stays-broken", 1, f"--faults crash {FIND_ONLY}"),
+                                 rf"after the last fault has ended, maintain\.{way}\(n\d\)")
+
     def test_a_retry_does_not_hide_a_rejected_write(self):
         self.assertIn("not now", self.fuzz("linearizable rejects-late", 1))
 

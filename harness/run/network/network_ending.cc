@@ -32,6 +32,10 @@ bool is_silent(const ApiCall& call) {
   return call.reply.is_unknown() && call.reply.result.text().empty();
 }
 
+NodeMask node_named_by(const Invocation& way) {
+  return 1U << static_cast<std::uint32_t>(way.arguments.at(0).number());
+}
+
 /// Whether more time could change its verdict.
 bool may_only_lag(const Report& report) {
   return report.verdict == Verdict::kBreaks &&
@@ -67,6 +71,12 @@ bool NetworkEnding::is_refused(const ApiCall& call) const {
                                call.invocation.verb != ApiVerb::kOperation;
 }
 
+/// Maintenance may need every node, except the one that it removes.
+bool NetworkEnding::may_need_absent_node(const Invocation& call) const {
+  const NodeMask removed = driver_.contract().removes_node(call) ? node_named_by(call) : 0;
+  return call.verb == ApiVerb::kMaintain && (absent_ & ~removed) != 0;
+}
+
 void NetworkEnding::plan_outage(const NetworkChange& outage) {
   const NodeMask victims = outage.to & ((1U << driver_.offer().network->nodes) - 1);
   if (victims == 0 || std::popcount(victims) > driver_.contract().tolerates ||
@@ -85,7 +95,7 @@ void NetworkEnding::excuse_removed_nodes() {
     if (!driver_.contract().removes_node(call.invocation) ||
         call.reply.status == ApiReply::Status::kRejected)
       continue;
-    absent_ |= 1U << static_cast<std::uint32_t>(call.invocation.arguments.at(0).number());
+    absent_ |= node_named_by(call.invocation);
     outage_.reset();  // a smaller group tolerates less
   }
 }
@@ -372,21 +382,27 @@ std::optional<Report> NetworkEnding::run() && {
   if (!reads_.empty()) read_until_agreed();
   if (report_ && report_->verdict == Verdict::kBreaks) return std::move(report_);
   std::vector<Invocation> probes;
+  std::vector<Invocation> changes_of_members;
   if (is_older) {
     probes = unanswered_methods();
   } else {
     // These come first, since the write may give their key a value of another type.
     for (ApiCall& call : failed_calls(driver_.history())) {
-      // Maintenance may need every node, and a change of members may no longer apply.
-      const bool is_exempt = driver_.contract().takes_node(call.invocation) ||
-                             (absent_ != 0 && call.invocation.verb == ApiVerb::kMaintain);
-      if (!is_exempt) probes.push_back(std::move(call.invocation));
+      if (driver_.contract().takes_node(call.invocation)) {
+        changes_of_members.push_back(std::move(call.invocation));
+      } else if (!may_need_absent_node(call.invocation)) {
+        probes.push_back(std::move(call.invocation));
+      }
     }
     call_everywhere(std::exchange(probes, {}), true);
   }
   probes.insert(probes.begin(), probing_calls(driver_.offer()).front().invocation);
   if (outage_ && absent_ == 0) probe_during_outage(probes.front());
   call_everywhere(probes, !is_older && model::may_be_full(calls().size() - 1, driver_.history()));
+  // These come last, since they change who has to serve.
+  for (const Invocation& change : changes_of_members) {
+    if (!may_need_absent_node(change)) call_everywhere({change}, true);
+  }
   if (has_given_up_ || driver_.report().has_starved_call) {
     report_ = judge_against_model(driver_.history());
     cut_off_by("the nodes were starved of processor time; use --jobs 1 or a less busy machine",

@@ -50,6 +50,7 @@ class NetworkEnding {
   [[nodiscard]] bool is_absent(const ApiCall& call) const;
   [[nodiscard]] bool has_finished(const ApiCall& call) const;
   [[nodiscard]] bool is_refused(const ApiCall& call) const;
+  [[nodiscard]] bool may_need_absent_node(const Invocation& call) const;
   void excuse_removed_nodes();
   void begin_outage();
   void probe_during_outage(const Invocation& write);
