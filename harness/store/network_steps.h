@@ -104,6 +104,7 @@ struct NetworkReport {
   std::vector<Note> notes{};
   std::optional<BrokenInvariant> broken{};
   bool has_syncs = false;
+  bool has_full_queue = false;  // that is the limit which the storm has reached
   /// How much of the run's time processes have spent starved of processor time.
   std::int64_t starved_ms = 0;
   bool has_starved_call = false;  // a call that had to succeed has failed in that time
@@ -111,6 +112,9 @@ struct NetworkReport {
   /// No further event or step runs.
   [[nodiscard]] bool is_over() const { return failure || storm || broken; }
 };
+
+/// Messages of a smaller depth are a storm only if they fill the queue.
+inline constexpr std::uint32_t kStormDepth = 8;
 
 /// Starvation shows in a report within this time.
 inline constexpr std::int64_t kStarvationLagMs = 200;

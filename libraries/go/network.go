@@ -71,6 +71,7 @@ type networkResponse struct {
 	Broken   []any      `json:"broken,omitempty"`
 	Failure  []any      `json:"failure,omitempty"`
 	Storm    *int       `json:"storm,omitempty"`
+	Full     bool       `json:"full,omitempty"`
 }
 
 func (r *networkResponse) clearLists() {
@@ -183,6 +184,7 @@ func (n *network) perform(steps []any) networkResponse {
 	defer n.lock.Unlock()
 	told := n.told
 	told.Now = [2]int64{n.tick, n.clock}
+	told.Full = len(n.queue.events) >= stormEvents
 	n.told.clearLists()
 	return told
 }

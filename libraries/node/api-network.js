@@ -138,7 +138,8 @@ class Network {
     const told = this.#told;
     this.#told = Network.#nothingTold();
     if (this.#lost) return {outcome: 'info', text: this.#lost};
-    return {api: {...told, now: [this.#tick, this.clock], timers: this.#timers, depth: this.#deepest, syncs: this.hasSyncs}};
+    return {api: {...told, now: [this.#tick, this.clock], timers: this.#timers, depth: this.#deepest, syncs: this.hasSyncs,
+                  full: this.queue.size >= STORM.events}};
   }
 
   async close() {

@@ -59,10 +59,12 @@ class Protocols(ProgramTest):
 
     def test_messages_that_a_fault_holds_are_no_storm(self):
         self.write("store.js", f"""require('{SOURCE}/libraries/node/api').serve((env, map = new Map()) => env.nodes(2, (node) => {{
-          const resend = () => {{ for (let i = 0; i < 1000; ++i) node.send(1, i); }};
+          const resend = () => {{ for (let i = 0; i < 1000; ++i) node.send(1, 0); }};
+          node.onMessage((from, hops) => hops > 0 && node.send(from, hops - 1));
+          node.after(1, () => node.send(1, 12));
           return {{get: (key) => map.get(key), put(key, value) {{ map.set(key, value); node.every(1, resend); }}}};
         }}), {{disposable: true}});""")
-        script = [{"network": "delay", "ms": 10**9}, {"invoke": "put", "args": ["a", "v1"]}, {"network": "heal", "after_ms": 1100}]
+        script = [{"network": "delay", "ms": 10**9, "after_ms": 50}, {"invoke": "put", "args": ["a", "v1"]}, {"network": "heal", "after_ms": 1100}]
         self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "script": script, "backend": "exec:node store.js"}))
         self.assertIn("piled up behind a fault", self.sh("causalcheck replay plan.json --times 1", 2))
 

@@ -191,6 +191,7 @@ Datum network_report_json(const NetworkReport& report) {
       {"failure", report.failure ? Datum::of_list(with_problem(numbers_of(report.failure->node),
                                                                report.failure->error))
                                  : Datum()},
+      {"full", Datum::of_boolean(report.has_full_queue)},
       {"hits", Datum::of_list(std::move(hits))},
       {"notes", Datum::of_list(std::move(notes))},
       {"now", Datum::of_list(numbers_of(report.now.tick, report.now.ms))},
@@ -239,6 +240,8 @@ NetworkReport read_network_report(const Datum& frame, const std::vector<NetworkS
   if (const Datum& broken = frame["broken"]; broken.is_list())
     report.broken = {whole_at(broken, 0), broken.at(1).text()};
   report.has_syncs = frame["syncs"].is_true();
+  // Earlier libraries do not say so.
+  report.has_full_queue = frame["full"].is_true() || (report.storm && report.depth < kStormDepth);
   check_moments(report, steps);
   return report;
 }

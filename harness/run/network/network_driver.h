@@ -63,14 +63,13 @@ class NetworkDriver {
   [[nodiscard]] const NetworkReport& report() const { return report_; }
   /// Whether the run has ended because the messages that faults held back have filled the queue.
   [[nodiscard]] bool has_backlog() const {
-    return report_.storm && report_.depth < kStormDepth && has_held_;
+    return report_.storm && report_.has_full_queue && has_held_;
   }
   /// That of a request, if the adapter has exited or hung.
   [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 
  private:
   static constexpr std::size_t kNoCall = SIZE_MAX;
-  static constexpr std::uint32_t kStormDepth = 8;  // below it, only a full queue counts as a storm
 
   struct Change {
     NetworkChange what{};

@@ -14,7 +14,6 @@ namespace causalcheck {
 namespace {
 
 constexpr std::size_t kSendsTraced = 20'000;
-constexpr std::uint32_t kStormDepth = 8;
 constexpr std::uint32_t kStormSends = 10'000;
 constexpr std::size_t kStormEvents = 1'000'000;
 
@@ -81,6 +80,7 @@ void NodeNetwork::perform(const std::vector<NetworkStep>& steps, NetworkReport& 
     perform(step);
   }
   told_.now = {tick_, clock_};
+  told_.has_full_queue = queue_.size() >= kStormEvents;
   if (set_->report_starvation) set_->report_starvation(told_);
   NetworkReport next{.shortest_timer = told_.shortest_timer,
                      .longest_timer = told_.longest_timer,

@@ -149,7 +149,7 @@ class Network:
         if "lost" in self.verdict:
             return {"outcome": "info", "text": self.verdict["lost"]}
         return {"api": {**told, **self.verdict, "now": [self.tick, self.clock], "timers": [self.shortest, self.longest], "depth": self.deepest,
-                        "syncs": self.has_syncs}}
+                        "syncs": self.has_syncs, "full": len(self.queue) >= _STORM_EVENTS}}
 
     def close(self) -> None:
         with globals_of(self):

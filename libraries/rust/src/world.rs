@@ -347,6 +347,7 @@ impl World {
             "hits": mem::take(&mut self.hits), "sends": mem::take(&mut self.sends), "receipts": mem::take(&mut self.receipts),
             "now": Value::from_iter([self.tick, self.clock]), "timers": Value::from_iter([shortest, longest]),
             "depth": self.greatest_depth, "notes": mem::take(&mut self.notes), "syncs": self.has_syncs,
+            "full": self.queue.len() >= STORM_EVENTS,
         };
         fields.merged(self.storm.map(|node| object! {"storm": node}).into())
     }
