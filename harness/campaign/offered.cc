@@ -50,11 +50,16 @@ void add_ignored_methods(const SpeaksExec& program, Coverage& coverage) {
 }
 
 void add_tolerance(const TableOffer& offer, FaultSet faults, Coverage& coverage) {
-  if (!offer.network || offer.network->is_real_time || (faults & kToleratedFaults).empty()) return;
+  if (!offer.network || offer.network->is_real_time) return;
   const Datum& declared = offer.json["contract"]["tolerates"];
-  if (declared.is_null()) note_gap(coverage.left_out, Gap::kProgressDuringFaults);
-  if (declared.number() > 0)
+  const bool can_fail = !(faults & kToleratedFaults).empty();
+  if (declared.number() > 0 && can_fail) {
     coverage.decided_by_option.try_emplace(option_label("tolerates", declared));
+  } else if (declared.number() > 0 || (declared.is_null() && can_fail)) {
+    note_gap(coverage.left_out, Gap::kProgressDuringFaults, {},
+             can_fail ? "declare how many nodes may fail as tolerates, or 0"
+                      : "tolerates needs one of the faults crash, pause and partition");
+  }
 }
 
 bool asks_for_turns(const Environment& environment) {

@@ -42,7 +42,7 @@ type Contract struct {
 	EndlessMessages bool   `json:"endless_messages,omitempty"`
 
 	KeptNeedsSync bool     `json:"kept_needs_sync,omitempty"` // a crash undoes the changes of Kept since the last finished sync
-	Tolerates     int      `json:"tolerates,omitempty"`       // so many nodes may stay down or cut off while the others serve
+	Tolerates     *int     `json:"tolerates,omitempty"`       // so many nodes may stay down or cut off while the others serve
 	TakesNode     []string `json:"takes_node,omitempty"`      // the names of Ways with MaintainNode
 	RemovesNode   []string `json:"removes_node,omitempty"`    // the same, if that node need not serve afterwards
 }

@@ -47,7 +47,7 @@ class Protocols(ProgramTest):
 
     def test_only_what_is_promised_and_can_be_reached_is_demanded(self):
         self.assertIn("progress without a node", self.fuzz("linearizable needs-all", 0, runs=10, tolerates=None))
-        self.fuzz("linearizable needs-all", 0, "--faults loss", runs=10)
+        self.assertIn("tolerates needs one of the faults", self.fuzz("linearizable needs-all", 0, "--faults loss", runs=10))
 
     def test_a_script_that_reads_only_at_the_absent_node_accuses_nobody(self):
         script = [{"invoke": "put", "args": ["a", "v1"]}, {"network": "pause", "to": [0], "target": "ending"},

@@ -111,8 +111,7 @@ constexpr auto kGapRows = std::to_array<GapRow>({
     {Gap::kWriteCycles, "", "write cycles", "they are checked from snapshot-isolation up"},
     {Gap::kLargerStore, "", "a larger store", "it was full: {}"},
     {Gap::kProgressDuringFaults, "", "progress without a node",
-     "declare how many nodes may fail as tolerates, or 0 "
-     "(docs/reference/networks.md#the-contract)"},
+     "{} (docs/reference/networks.md#the-contract)"},
     {Gap::kLongestTimer, "", "the longest timer",
      "no run can outlast it while the shortest one fires; shorten it for the test"},
 });

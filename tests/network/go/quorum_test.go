@@ -177,7 +177,7 @@ func (r *replica) addMembership(table *cc.Strings) {
 		r.ask = func(exchange) cell { return cc.NewFuture[cell](r).Wait() }
 		return nil
 	}}}
-	if table.Contract.Tolerates = 1; bug == "retired" {
+	if table.Contract.Tolerates = cc.Int(1); bug == "retired" {
 		table.Contract.TakesNode = []string{"retire"}
 	} else {
 		table.Contract.RemovesNode = []string{"retire"}
