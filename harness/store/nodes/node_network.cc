@@ -224,7 +224,8 @@ void NodeNetwork::call_own_invariants(std::uint32_t id) {
     const Position before = tick_;
     defer_call = &hook;
     const ApiReply returned =
-        store.call(invocation_of(method).value_or(Invocation{ApiVerb::kInvariant}));
+        store.call(invocation_of(method).value_or(Invocation{ApiVerb::kInvariant}),
+                   OpenApiStore::kUnconnected);
     defer_call = nullptr;
     const std::optional<ApiReply> reply = is_deferred && returned.is_ok() ? *answer : returned;
     if (!reply || tick_ != before) {

@@ -271,7 +271,7 @@ bool OpenApiStore::call_own_close(const ApiTable& table) {
 std::shared_ptr<ApiTable> OpenApiStore::table_of(const Datum& space, ClientId client) {
   const std::lock_guard lock(mutex_);
   std::shared_ptr<ApiTable> own = table_;
-  if (table_->connect) {
+  if (table_->connect && client != kUnconnected) {
     const std::string name = client_label(client);
     if (!connections_.contains(name)) {
       connections_.emplace(name,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
+#include <limits>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -40,6 +41,8 @@ class OpenApiStore final : private ApiEnvironment {
   /// As OffersApi::api_offer.
   [[nodiscard]] Datum offer() const;
   [[nodiscard]] const ApiTable& table() const { return *table_; }
+  /// This client calls the store's own table, and opens no connection.
+  static constexpr ClientId kUnconnected = std::numeric_limits<ClientId>::max();
   [[nodiscard]] ApiReply call(const Invocation& call, ClientId client = 0);
   /// Makes the calls of a burst, and fills in their replies and spans. No other call is open.
   void burst(std::span<ApiCall> calls);

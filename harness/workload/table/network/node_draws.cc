@@ -9,6 +9,7 @@
 #include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/plan/shape_draws.h"
+#include "harness/workload/table/call_draws.h"
 #include "harness/workload/table/network/network_offer.h"
 
 namespace causalcheck {
@@ -61,13 +62,12 @@ class NodeDraws {
     script_.push_back({.kind = ScriptEntry::Kind::kNetwork, .change = change});
   }
 
-  /// A check must not open a session, and an idle time has too many events.
+  /// An idle time has too many events.
   [[nodiscard]] bool can_check_events(const CallScript& given) const {
     const auto idles = [](const ScriptEntry& entry) {
       return entry.invocation.verb == ApiVerb::kWait || outlasts_lag(entry);
     };
-    return menu_.offer.checks_events && !menu_.offer.takes_tokens.value_or(false) &&
-           std::ranges::count(menu_.methods, ApiVerb::kInvariant, &Invocation::verb) > 0 &&
+    return menu_.offer.checks_events && menu_has(menu_, ApiVerb::kInvariant) &&
            std::ranges::none_of(given, idles);
   }
 
