@@ -301,6 +301,8 @@ inline constexpr const char* kInNewProcess = "inNewProcess";
 
 /// The way of ApiVerb::kClose that closes the store itself while other calls may be under way.
 inline constexpr const char* kWhileBusy = "whileBusy";
+/// With this way, ApiVerb::kInvariant asks a library for the ways of a transaction or snapshot.
+inline constexpr const char* kListWays = "$ways";
 
 /// One call of a run of the whole API.
 struct Invocation {

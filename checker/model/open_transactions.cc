@@ -62,7 +62,7 @@ bool TransactionRule::admits(const Invocation& call) {
   }
   if (call.on != open_) return is_own_cursor || (is_isolated_ && row.only_reads_map());
   if (ends) open_ = {};
-  return ends || row.is_on_map() || row.group == ApiGroup::kView;
+  return ends || row.is_on_map() || row.group == ApiGroup::kView || call.way == kListWays;
 }
 
 bool has_declined(const ApiCall& write, const Contract& contract) {

@@ -140,6 +140,9 @@ func (s *store) callHandle(c call, h *handle) (any, error) {
 		h.methods = nil
 		return nil, table.release()
 	}
+	if c.method == "invariant.$ways" {
+		return mapped(table.verbs(), func(name string) any { return name }), nil
+	}
 	if table[c.method] == nil || ((c.method == "next" || c.method == "prev") && !h.hasPosition) {
 		return nil, errSkipped
 	}

@@ -31,6 +31,12 @@ function functionOf(table, method) {
   return way.length > 0 ? ways[way.join('.')] : Object.values(ways)[0];
 }
 
+/** Such as "get.peek". A library's own object may have getters, which must not run. @param {Table | undefined} table */
+function waysOf(table) {
+  return Object.entries(Object.getOwnPropertyDescriptors(table ?? {})).flatMap(([verb, {value}]) =>
+    (value?.constructor?.name === 'Object' ? Object.keys(value).filter((way) => typeof value[way] === 'function').map((way) => `${verb}.${way}`) : []));
+}
+
 /** A cursor that only goes on. @param {any} iterable */
 function cursorOver(iterable) {
   const iterator = iterable?.[Symbol.asyncIterator]?.() ?? iterable?.[Symbol.iterator]?.();
@@ -204,6 +210,7 @@ class OpenStore {
     if (handle.isMessage || method === 'close' || method === 'commit' || method === 'rollback') this.#handles.delete(number);
     if (handle.isMessage) return after(this.tableFor(client, null), (table) => this.#callTable(table, method, returns, [handle.target]));
     if (method === 'close') return after(release(handle), () => null);
+    if (method === 'invariant.$ways') return waysOf(handle.target);
     const moves = method === 'next' || method === 'prev' || method === 'seek';
     if (!moves || !functionOf(handle.target, method)) return this.#callTable(handle.target, method, returns, args, made);
     handle.canMove = false;  // a cursor without a place must not be moved

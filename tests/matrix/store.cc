@@ -209,6 +209,8 @@ ApiTable view_of(const Datum& pairs, const std::string& wrong) {
     const Datum pair = seek(given);
     return pair.at(0) == given[0] ? pair.at(1) : Datum();
   };
+  view.verbs["get.second"] = view.verbs["get"];
+  if (wrong == "handleWay") view.verbs["get.second"] = [](const Items&) { return Datum(); };
   return view;
 }
 

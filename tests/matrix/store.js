@@ -59,7 +59,7 @@ function verbsOf(state, space = '') {
     deletePrefix: (prefix) => deleteMany(list(prefix)),
     snapshot() {
       const view = new Map(scan());
-      return {get: (key) => view.get(key)};
+      return {get: {first: (key) => view.get(key), second: (key) => (wrong === 'handleWay' ? undefined : view.get(key))}};
     },
     cursor() {
       const all = scan();
@@ -125,6 +125,7 @@ function handleOn(state, opener, save) {
   const names = rows.filter((row) => row.startsWith(`${opener}.`)).map((row) => row.split('.')[1]);
   const verbs = Object.fromEntries(['get', ...(opener === 'begin' ? ['put'] : []), ...names].map(
     (name) => [name, (...given) => verbsOf(`${opener}.${name}` === wrong ? newState() : copy)[name](...given)]));
+  if (verbs.way) verbs.has = {first: verbs.has ?? verbsOf(copy).has, second: verbs.way};
   return opener === 'begin' ? {...verbs, commit: () => (state.spaces.set('', copy.spaces.get('')), save()), rollback() {}} : verbs;
 }
 

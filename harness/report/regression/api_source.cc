@@ -284,7 +284,9 @@ class Writer {
     }
     const std::string& handle = handles_[made.on.number()];
     if (made.verb == ApiVerb::kClose) return as(kClose, handle);
-    // The ways of a handle are not known here.
+    if (!made.way.empty())
+      return invoked(handle, row.name, made.way, arguments, row.opens_handle());
+    // The first way of a handle's verb is not known here.
     const std::string verb =
         quoted(language_ == TestLanguage::kPython ? snake_case(row.name) : std::string(row.name));
     return awaited(as({"verb({}, {})({})", "verb({}, {})({})", "verb({}, {})({{{}}})"}, handle,

@@ -30,6 +30,18 @@ std::vector<std::string> names_in_order(const std::map<std::string, Function>& a
   return names;
 }
 
+std::vector<Datum> methods_listed_by(const ApiTable& table) {
+  std::vector<Datum> verbs;
+  for (const std::string& name : names_in_order(table.verbs, table.order)) {
+    if (!name.starts_with("operation.") && name != "close") verbs.emplace_back(name);
+  }
+  for (const std::string& name : names_in_order(table.opens, table.order)) {
+    if (name != "namespace") verbs.emplace_back(name);
+  }
+  for (const auto& [name, function] : table.watches) verbs.emplace_back(name);
+  return verbs;
+}
+
 }  // namespace
 
 OpenApiStore::OpenApiStore(const MakeApiTable& make, std::map<std::string, std::uint32_t> options,
@@ -106,18 +118,10 @@ Datum OpenApiStore::offer() const {
                                 .with("checks_events", Datum::of_boolean(true))
                                 .with("network", set));
   }
-  std::vector<Datum> verbs;
-  for (const std::string& name : names_in_order(table_->verbs, table_->order)) {
-    if (!name.starts_with("operation.") && name != "close") verbs.emplace_back(name);
-  }
-  for (const std::string& name : names_in_order(table_->opens, table_->order)) {
-    if (name != "namespace") verbs.emplace_back(name);
-  }
-  for (const auto& [name, function] : table_->watches) verbs.emplace_back(name);
   const bool connects = table_->connect != nullptr;
   const ApiTable model = table_->reference ? table_->reference() : ApiTable{};
   const Datum offer = Datum::of_object({
-      {"verbs", Datum::of_list(std::move(verbs))},
+      {"verbs", Datum::of_list(methods_listed_by(*table_))},
       {"contract", table_->contract},
       {"operations", Datum::of_object({table_->operations.begin(), table_->operations.end()})},
       {"options", Datum::of_object({drawn_.begin(), drawn_.end()})},
@@ -353,6 +357,7 @@ std::optional<Datum> OpenApiStore::on_handle(const Invocation& call, ClientId cl
   if (handle.table == nullptr) {
     return on_table(*table_of({}, client), {call.verb, call.way, Datum::of_list({handle.message})});
   }
+  if (call.way == kListWays) return Datum::of_list(methods_listed_by(*handle.table));
   const bool steps = call.verb == ApiVerb::kNext || call.verb == ApiVerb::kPrev;
   if (steps && !handle.can_move) return std::nullopt;
   const bool moves =

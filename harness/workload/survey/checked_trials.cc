@@ -42,6 +42,26 @@ const ApiCall* first_refused_step(const History* history) {
              : nullptr;
 }
 
+/// The names of the ways of the table that `opener` returns. Null if the library does not tell.
+Datum ways_of_handle(const Invocation& opener, const ApiMenu& menu, TrialScript& script) {
+  if (!menu.offer.nests_handles) return {};
+  const Datum handle = Datum::of_number(1);
+  script.begin();
+  script.add({.verb = opener.verb, .way = opener.way, .handle = 1}, {});
+  script.add({.verb = ApiVerb::kInvariant, .way = kListWays, .on = handle}, {});
+  script.add({.verb = ApiVerb::kClose, .on = handle}, {});
+  const History* const history = script.run();
+  if (history == nullptr) return {};
+  const auto listing = std::ranges::find_if(
+      history->api_calls, [](const ApiCall& call) { return call.invocation.way == kListWays; });
+  return listing == history->api_calls.end() ? Datum() : listing->reply.result;
+}
+
+bool erase_method(std::vector<Invocation>& methods, const Invocation& call) {
+  return std::erase_if(
+             methods, [&call](const Invocation& one) { return one.method() == call.method(); }) > 0;
+}
+
 void check_tour(const History* history, const TrialScript& script, Trials& trials) {
   if (history == nullptr || !trials.findings.empty()) return;
   if (auto finding = script.finding_in(*history, check(*history)))
@@ -54,8 +74,8 @@ void survey_handles(ApiMenu& menu, const Plan& empty, Trials& trials) {
   TrialScript script(menu, empty, trials);
   for (const Invocation& opener : menu.methods) {
     if (!opens_table(opener.verb)) continue;
-    std::vector<ApiVerb>& verbs = menu.verbs_of_handles[opener.method()] =
-        possible_verbs_of(opener, menu);
+    std::vector<Invocation>& methods = menu.methods_of_handles[opener.method()] =
+        possible_methods_of(opener, menu, ways_of_handle(opener, menu, script));
     const auto run = [&] {
       return run_tour(menu, script, TrialScript::Length::kWhole,
                       [&](TourDraws& tour) { tour.add_handle(opener); });
@@ -63,15 +83,14 @@ void survey_handles(ApiMenu& menu, const Plan& empty, Trials& trials) {
     const History* history = run();
     // An error may end the transaction, so the other verbs get a new one.
     while (const ApiCall* const refused = first_refused_step(history)) {
-      const ApiVerb verb = refused->invocation.verb;
-      if (std::erase(verbs, verb) == 0) break;
+      if (!erase_method(methods, refused->invocation)) break;
       // No store promises nested transactions.
-      if (verb != ApiVerb::kTransact)
-        note_gap(menu.pools.left_out, Gap::kRefusedStep, row_of(verb).name,
+      if (refused->invocation.verb != ApiVerb::kTransact)
+        note_gap(menu.pools.left_out, Gap::kRefusedStep, refused->invocation.method(),
                  failed_call_text(*refused));
       history = run();
     }
-    std::erase_if(verbs, needs_clock);
+    std::erase_if(methods, [](const Invocation& method) { return needs_clock(method.verb); });
     if (history == nullptr) continue;
     bool is_open = false;
     for (const ApiCall& call : history->api_calls) {
@@ -79,7 +98,7 @@ void survey_handles(ApiMenu& menu, const Plan& empty, Trials& trials) {
       if (verb == opener.verb) is_open = call.reply.is_ok();
       if (!is_open || !call.invocation.on.is_number()) continue;
       if (call.reply.status == ApiReply::Status::kSkipped) {
-        std::erase(verbs, verb);
+        erase_method(methods, call.invocation);
       } else if (needs_clock(verb)) {
         note_gap(menu.pools.left_out, Gap::kExpiryInHandle, opener.method());
       }

@@ -29,7 +29,7 @@ struct ApiMenu {
   std::vector<Invocation> methods{};  // that may be called
   Pools pools{};
   NetworkPace network{};
-  std::map<std::string, std::vector<ApiVerb>> verbs_of_handles{};  // by the method that opens one
+  std::map<std::string, std::vector<Invocation>> methods_of_handles{};  // by their opener
 };
 
 /// The menu of a valid `offer`, for a store that is checked against `declared`.

@@ -1,30 +1,37 @@
 #include "harness/workload/table/handle_draws.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "harness/workload/table/arguments.h"
 
 namespace causalcheck {
 
-std::vector<ApiVerb> possible_verbs_of(const Invocation& opener, const ApiMenu& menu) {
-  std::vector<ApiVerb> verbs;
+std::vector<Invocation> possible_methods_of(const Invocation& opener, const ApiMenu& menu,
+                                            const Datum& ways) {
+  std::vector<Invocation> methods;
   for (std::size_t i = 0; i < kApiVerbs.size() && opens_table(opener.verb); ++i) {
     const auto verb = static_cast<ApiVerb>(i);
     const ApiVerbRow& row = row_of(verb);
     const bool is_cursor = row.group == ApiGroup::kView && !opens_table(verb);
     const bool fits = opener.verb == ApiVerb::kBegin ? row.is_on_map() : row.only_reads_map();
-    if (fits || (is_cursor && menu.offer.nests_handles)) verbs.push_back(verb);
+    if (!fits && !(is_cursor && menu.offer.nests_handles)) continue;
+    for (const Datum& name : ways.items()) {
+      std::optional<Invocation> way = invocation_of(name.text());
+      if (way && way->verb == verb) methods.push_back(*std::move(way));
+    }
+    if (methods.empty() || methods.back().verb != verb) methods.push_back({verb});
   }
-  return verbs;
+  return methods;
 }
 
-std::vector<ApiVerb> verbs_of(const Invocation& opener, const ApiMenu& menu) {
-  const auto known = menu.verbs_of_handles.find(opener.method());
-  if (known != menu.verbs_of_handles.end()) return known->second;
-  std::vector<ApiVerb> verbs = possible_verbs_of(opener, menu);
-  std::erase_if(verbs, needs_clock);
-  return verbs;
+std::vector<Invocation> methods_of_handle(const Invocation& opener, const ApiMenu& menu) {
+  const auto known = menu.methods_of_handles.find(opener.method());
+  if (known != menu.methods_of_handles.end()) return known->second;
+  std::vector<Invocation> methods = possible_methods_of(opener, menu);
+  std::erase_if(methods, [](const Invocation& method) { return needs_clock(method.verb); });
+  return methods;
 }
 
 HandleDraws::HandleDraws(const ScriptEntry& opener, const ApiMenu& menu, ShapeDraws& draws,
@@ -36,16 +43,17 @@ HandleDraws::HandleDraws(const ScriptEntry& opener, const ApiMenu& menu, ShapeDr
       arguments_(arguments),
       script_(script),
       handles_(handles) {
-  for (const ApiVerb verb : verbs_of(opener_, menu)) {
+  for (std::size_t place = 0; place < methods_.size(); ++place) {
+    const ApiVerb verb = methods_[place].verb;
     const ApiVerbRow& row = row_of(verb);
     if (arguments.suit(verb))
-      lots_.insert(lots_.end(), row.weight * (row.opens_handle() ? 3 : 1), verb);
+      lots_.insert(lots_.end(), row.weight * (row.opens_handle() ? 3 : 1), place);
   }
 }
 
 void HandleDraws::keep_to_windows() {
-  std::erase_if(lots_, [](ApiVerb verb) {
-    const ApiVerbRow& row = row_of(verb);
+  std::erase_if(lots_, [this](std::size_t place) {
+    const ApiVerbRow& row = row_of(methods_[place].verb);
     return row.reach == ApiReach::kStore && row.is_on_map() && !is_range(row.argument());
   });
 }
@@ -64,10 +72,11 @@ void HandleDraws::add_move(const Invocation& cursor) {
 }
 
 void HandleDraws::add_step() {
-  const ApiVerb verb = draws_.pick(lots_);
-  const ApiVerbRow& row = row_of(verb);
+  const Invocation& method = methods_[draws_.pick(lots_)];
+  const ApiVerbRow& row = row_of(method.verb);
   if (row.opens_handle() && !cursors_.empty()) return;
-  add({verb, {}, arguments_.arguments_of(verb), handle_, row.opens_handle() ? ++handles_ : 0});
+  add({method.verb, method.way, arguments_.arguments_of(method.verb), handle_,
+       row.opens_handle() ? ++handles_ : 0});
   if (row.opens_handle()) cursors_.push_back(script_.back().invocation);
   // Where the store's cursors never meet a write, none promises to survive the delete of its row.
   const bool may_lose_row = row.writes && !row.takes_key_and_value() &&

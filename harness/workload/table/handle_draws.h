@@ -16,10 +16,14 @@ namespace causalcheck {
   return verb == ApiVerb::kBegin || verb == ApiVerb::kSnapshot;
 }
 
-/// The verbs that the table which `opener` returns may list.
-[[nodiscard]] std::vector<ApiVerb> possible_verbs_of(const Invocation& opener, const ApiMenu& menu);
+/// The methods that the table which `opener` returns may list. A verb that the list `ways` does
+/// not name stands for its first way.
+[[nodiscard]] std::vector<Invocation> possible_methods_of(const Invocation& opener,
+                                                          const ApiMenu& menu,
+                                                          const Datum& ways = {});
 /// Those that it does list, as far as the survey knows, and that the model can check there.
-[[nodiscard]] std::vector<ApiVerb> verbs_of(const Invocation& opener, const ApiMenu& menu);
+[[nodiscard]] std::vector<Invocation> methods_of_handle(const Invocation& opener,
+                                                        const ApiMenu& menu);
 
 /// Appends random calls of one handle to a script. They keep to model::TransactionRule.
 class HandleDraws {
@@ -50,7 +54,8 @@ class HandleDraws {
   ArgumentDraws& arguments_;
   CallScript& script_;
   std::uint32_t& handles_;
-  std::vector<ApiVerb> lots_{};
+  const std::vector<Invocation> methods_ = methods_of_handle(opener_, menu_);
+  std::vector<std::size_t> lots_{};    // places in `methods_`
   std::vector<Invocation> cursors_{};  // that this object has opened
   bool needs_seek_ = false;
 };

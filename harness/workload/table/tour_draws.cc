@@ -83,8 +83,10 @@ std::vector<Datum> TourDraws::arguments_on(ApiVerb verb, const Datum& key, const
   return drawn.items();
 }
 
-void TourDraws::add_call_of_handle(ApiVerb verb, const Datum& handle, Datum key, Datum held) {
+void TourDraws::add_call_of_handle(const Invocation& method, const Datum& handle, Datum key,
+                                   Datum held) {
   using enum ApiVerb;
+  const ApiVerb verb = method.verb;
   const bool writes = row_of(verb).writes;
   if (verb == kIncrement) {  // it needs a key that has never had another type of value
     key = key.is_number() ? Datum::of_number(kTourCounter)
@@ -93,7 +95,7 @@ void TourDraws::add_call_of_handle(ApiVerb verb, const Datum& handle, Datum key,
     held = arguments_.value();
     add({kPut}, {key, held}, handle);
   }
-  add({verb}, arguments_on(verb, key, held), handle);
+  add(method, arguments_on(verb, key, held), handle);
   if (row_of(verb).opens_handle()) use_handle({verb}, key, held);
   if (writes) add({kGet}, {key}, handle);
 }
@@ -137,8 +139,8 @@ void TourDraws::use_handle(const Invocation& opener, const Datum& key, const Dat
   const ApiVerb opened_by = opener.verb;
   const Datum handle = last_handle();
   if (opens_table(opened_by)) {
-    for (const ApiVerb verb : verbs_of(opener, menu_)) {
-      if (can_call(verb)) add_call_of_handle(verb, handle, key, held);
+    for (const Invocation& method : methods_of_handle(opener, menu_)) {
+      if (can_call(method.verb)) add_call_of_handle(method, handle, key, held);
     }
     if (opened_by == kBegin) add({kPut}, {key, arguments_.value()}, handle);
   } else if (opened_by == kCursor) {

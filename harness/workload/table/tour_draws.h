@@ -44,7 +44,7 @@ class TourDraws {
   [[nodiscard]] std::vector<Datum> arguments_on(ApiVerb verb, const Datum& key, const Datum& held);
   void visit(const Invocation& method, const Datum& key, const Datum& held);
   void use_handle(const Invocation& opener, const Datum& key, const Datum& held);
-  void add_call_of_handle(ApiVerb verb, const Datum& handle, Datum key, Datum held);
+  void add_call_of_handle(const Invocation& method, const Datum& handle, Datum key, Datum held);
   void add(Invocation call, std::vector<Datum> arguments, Datum on = {});
   void add_if_offered(ApiVerb verb, std::vector<Datum> arguments, Datum on = {});
   [[nodiscard]] Datum last_handle() const { return Datum::of_number(handles_); }

@@ -84,6 +84,10 @@ def _parts(method: str) -> tuple[str, str]:
     return re.sub("[A-Z]", lambda capital: "_" + capital[0].lower(), verb), way
 
 
+def camel_case(name: str) -> str:
+    return re.sub("_([a-z])", lambda found: found[1].upper(), name)
+
+
 def function_of(table: Any, method: str) -> Any:
     """The function of `table` for "get" or "get.peek", or None. A bare verb is its first way."""
     verb, way = _parts(method)
@@ -362,6 +366,9 @@ class OpenStore:
             del self.handles[number]
         if handle.is_message:
             return await self.call_table(await self.table_for(client, None), method, returns, [handle.target[1]])
+        if method == "invariant.$ways":
+            verbs = handle.target if type(handle.target) is dict else {}
+            return [f"{camel_case(verb)}.{way}" for verb, ways in verbs.items() if type(ways) is dict for way in ways]
         if method not in ("next", "prev", "seek") or function_of(handle.target, method) is None:
             return await self.call_table(handle.target, handle.ending if method == "close" else method, returns, arguments, made)
         handle.can_move = False  # a cursor without a place must not be moved

@@ -17,7 +17,7 @@ from . import Rejected, Undecodable, _Adapter, _Caller, _check_options, _is_asyn
 from ._api_errors import LANGUAGE_ERRORS, Outcomes, error_fields, facts_of, note_loop_error, note_thread_error, take_unhandled
 from ._api_model import OwnModel, has_map
 from ._api_node import Invariant, Node, Nodes
-from ._api_store import MISSING, Clock, OpenStore, Table, blocking, connect_arguments, function_of
+from ._api_store import MISSING, Clock, OpenStore, Table, blocking, camel_case, connect_arguments, function_of
 
 if TYPE_CHECKING:
     from ._api_network import Network
@@ -83,10 +83,6 @@ class Environment:
         return Clock.now()
 
 
-def _camel(name: str) -> str:
-    return re.sub("_([a-z])", lambda found: found[1].upper(), name)
-
-
 def _offer_of(table: Table) -> _Json:
     """What depends on the options."""
     verbs = []
@@ -96,7 +92,7 @@ def _offer_of(table: Table) -> _Json:
         ways = {f".{way}": one for way, one in given.items()} if isinstance(given, dict) else {"": given}
         if not ways or not all(map(callable, ways.values())):
             raise TypeError(f"{name} has to be a function, or a dict of functions; declarations belong into contract")
-        verbs += [_camel(name) + way for way in ways]
+        verbs += [camel_case(name) + way for way in ways]
     operations = table.get("operations", {})
     for name, operation in operations.items():
         if "run" not in operation or not ("model" in operation or table.get("reference")):
@@ -104,7 +100,7 @@ def _offer_of(table: Table) -> _Json:
     contract = dict(table.get("contract") or {})
     for field in ("atomic", "exact_expiry"):
         if isinstance(contract.get(field), (list, tuple)):
-            contract[field] = [*map(_camel, contract[field])]
+            contract[field] = [*map(camel_case, contract[field])]
     return {"verbs": verbs, "contract": contract, "operations": {name: one.get("args", []) for name, one in operations.items()},
             "namespaces": bool(table.get("namespace")), "acks": bool(table.get("ack")), "reference": bool(table.get("reference")),
             "model_has_map": has_map(table), "connects": bool(table.get("connect")),

@@ -75,6 +75,7 @@ impl Handle {
         match call.method {
             "close" | "rollback" => self.table.take().ok_or_else(skipped)?.release().map(Value::from),
             "commit" => self.table.take().ok_or_else(skipped)?.value("commit", &[]),
+            "invariant.$ways" => self.table.as_ref().map(Methods::verbs).ok_or_else(skipped),
             "next" | "prev" if !self.has_position => Err(skipped()),
             method => {
                 let table = self.table.as_ref().filter(|table| table.has(method)).ok_or_else(skipped)?;

@@ -186,7 +186,12 @@ func (v view) snapshot() (cc.Strings, error) {
 	for key := range v.data {
 		values[key] = v.get(key)
 	}
-	return cc.Strings{Get: func(key string) (string, bool, error) { return found(values[key]) }}, nil
+	get := func(key string) (string, bool, error) { return found(values[key]) }
+	second := cc.Strings{Get: get}
+	if wrong == "handleWay" {
+		second.Get = func(string) (string, bool, error) { return found(nil) }
+	}
+	return cc.Strings{Get: get, Ways: map[string]cc.Strings{"second": second}}, nil
 }
 
 func (s *state) waiting() []string {

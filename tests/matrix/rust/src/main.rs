@@ -194,7 +194,8 @@ fn with_plain_row(table: Verbs, row: &str) -> Verbs {
         "clear" clear(s) s.erase(|_| true);
         "deleteRange" delete_range(s, range) s.erase(|key| range.contains(key));
         "deletePrefix" delete_prefix(s, prefix) s.erase(|key| key.starts_with(prefix));
-        "snapshot" snapshot(s) Table::shared(BTreeMap::from_iter(s.rows(|_| true))).text().get(|rows, key| Ok(rows.get(key).cloned()));
+        "snapshot" snapshot(s) Table::shared(BTreeMap::from_iter(s.rows(|_| true))).text().get(|rows, key| Ok(rows.get(key).cloned()))
+            .way("second", |table| table.get(|rows, key| Ok(rows.get(key).filter(|_| !is_wrong("handleWay")).cloned())));
         "iterate" iterate(s, range) Table::exclusive(s.scan(range).into_iter()).next(|rows| Ok(rows.next()));
         "cursor" cursor(s) cursor_over(s.rows(|_| true));
         "enqueue" enqueue(s, value) s.queue.push(value.into());
