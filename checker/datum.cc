@@ -21,15 +21,38 @@ const Datum& null_datum() {
   return kNull;
 }
 
+/// Texts are in the order of these numbers, unless those are equal.
+double order_of_text(std::string_view text) {
+  constexpr std::size_t kExactBytes = 6;
+  std::int64_t order = 0;
+  for (std::size_t i = 0; i < kExactBytes; ++i)
+    order = 256 * order + (i < text.size() ? static_cast<unsigned char>(text[i]) : 0);
+  return static_cast<double>(order);
+}
+
+std::size_t bytes_before_escape(std::string_view text) {
+  const auto escapes = [](char c) {
+    return static_cast<int>(c == '"') | static_cast<int>(c == '\\') |
+           static_cast<int>(static_cast<unsigned char>(c) < 0x20);
+  };
+  // A loop of fixed length without a branch becomes vector instructions.
+  constexpr std::size_t kBlock = 64;
+  std::size_t plain = 0;
+  for (; plain + kBlock <= text.size(); plain += kBlock) {
+    std::uint8_t found = 0;
+    for (std::size_t i = 0; i < kBlock; ++i)
+      found |= static_cast<std::uint8_t>(escapes(text[plain + i]));
+    if (found != 0) break;
+  }
+  while (plain < text.size() && escapes(text[plain]) == 0) ++plain;
+  return plain;
+}
+
 void append_quoted(std::string_view text, std::string& out) {
   constexpr std::string_view kDigits = "0123456789abcdef";
-  const auto needs_escape = [](char c) {
-    return c == '"' || c == '\\' || static_cast<unsigned char>(c) < 0x20;
-  };
   out += '"';
   while (!text.empty()) {
-    const auto plain =
-        static_cast<std::size_t>(std::ranges::find_if(text, needs_escape) - text.begin());
+    const std::size_t plain = bytes_before_escape(text);
     out.append(text.substr(0, plain));
     if (plain == text.size()) break;
     const auto c = static_cast<unsigned char>(text[plain]);
@@ -69,6 +92,17 @@ std::string brief_string(const std::string& text) {
 }
 
 }  // namespace
+
+Datum::Datum(std::string text)
+    : kind_(Kind::kText), number_(order_of_text(text)), text_(std::move(text)) {
+  constexpr std::size_t kCopiedBytesMax = 256;
+  if (text_.size() <= kCopiedBytesMax) return;
+  std::vector<Datum> holder(1);
+  holder.front().text_.swap(text_);
+  parts_ = std::make_shared<const std::vector<Datum>>(std::move(holder));
+}
+
+Datum::Datum(const char* text) : Datum(std::string(text)) {}
 
 Datum Datum::of_boolean(bool value) {
   Datum made;
@@ -118,21 +152,21 @@ const Datum& Datum::at(std::size_t index) const {
 Datum::Members Datum::members() const {
   Members all;
   for (std::size_t i = 0; is_object() && parts_ != nullptr && i < parts_->size(); i += 2) {
-    all.emplace_back((*parts_)[i].text_, (*parts_)[i + 1]);
+    all.emplace_back((*parts_)[i].text(), (*parts_)[i + 1]);
   }
   return all;
 }
 
 const Datum& Datum::operator[](std::string_view name) const {
   for (std::size_t i = 0; is_object() && parts_ != nullptr && i < parts_->size(); i += 2) {
-    if ((*parts_)[i].text_ == name) return (*parts_)[i + 1];
+    if ((*parts_)[i].text() == name) return (*parts_)[i + 1];
   }
   return null_datum();
 }
 
 bool Datum::lists(std::string_view word) const {
   return std::ranges::any_of(
-      items(), [word](const Datum& item) { return item.is_text() && item.text_ == word; });
+      items(), [word](const Datum& item) { return item.is_text() && item.text() == word; });
 }
 
 Datum Datum::with(std::string_view name, Datum value) const {
@@ -141,9 +175,9 @@ Datum Datum::with(std::string_view name, Datum value) const {
   std::vector<Datum> parts;
   parts.reserve(old.size() + 2);
   std::size_t at = 0;
-  while (at < old.size() && old[at].text_ < name) at += 2;
+  while (at < old.size() && old[at].text() < name) at += 2;
   parts.insert(parts.end(), old.begin(), old.begin() + static_cast<std::ptrdiff_t>(at));
-  while (at < old.size() && old[at].text_ == name) at += 2;
+  while (at < old.size() && old[at].text() == name) at += 2;
   if (!value.is_null()) {
     parts.emplace_back(std::string(name));
     parts.push_back(std::move(value));
@@ -156,8 +190,8 @@ Datum Datum::with(std::string_view name, Datum value) const {
 
 int Datum::compare(const Datum& other) const {
   if (kind_ != other.kind_) return kind_ < other.kind_ ? -1 : 1;
-  if (is_text()) return text_.compare(other.text_);
   if (number_ != other.number_) return number_ < other.number_ ? -1 : 1;
+  if (is_text()) return &text() == &other.text() ? 0 : text().compare(other.text());
   if (parts_ == other.parts_) return 0;
   if (parts_ == nullptr || other.parts_ == nullptr) return parts_ == nullptr ? -1 : 1;
   for (std::size_t i = 0; i < std::min(parts_->size(), other.parts_->size()); ++i) {
@@ -168,7 +202,7 @@ int Datum::compare(const Datum& other) const {
 }
 
 void Datum::append_json(std::string& out) const {
-  if (is_text()) return append_quoted(text_, out);
+  if (is_text()) return append_quoted(text(), out);
   if (is_number()) return append_number_of(number_, out);
   if (!is_list() && !is_object()) {
     out += is_null() ? "null" : is_true() ? "true" : "false";

@@ -10,15 +10,16 @@
 
 namespace causalcheck {
 
-/// A JSON value that never changes: an argument or a result of a call. Copies share their elements.
+/// A JSON value that never changes: an argument or a result of a call. Copies share their elements
+/// and long texts.
 class Datum {
  public:
   enum class Kind : std::uint8_t { kNull, kBoolean, kNumber, kText, kList, kObject };
   using Members = std::vector<std::pair<std::string, Datum>>;
 
   Datum() = default;
-  Datum(std::string text) : kind_(Kind::kText), text_(std::move(text)) {}
-  Datum(const char* text) : Datum(std::string(text)) {}
+  Datum(std::string text);
+  Datum(const char* text);
   [[nodiscard]] static Datum of_boolean(bool value);
   [[nodiscard]] static Datum of_number(double value);
   [[nodiscard]] static Datum of_list(std::vector<Datum> items);
@@ -36,7 +37,9 @@ class Datum {
 
   // Each of these is 0, empty or null for a value of another kind.
   [[nodiscard]] double number() const { return is_number() ? number_ : 0; }
-  [[nodiscard]] const std::string& text() const { return text_; }
+  [[nodiscard]] const std::string& text() const {
+    return is_text() && parts_ ? parts_->front().text_ : text_;
+  }
   [[nodiscard]] const std::vector<Datum>& items() const;
   [[nodiscard]] const Datum& at(std::size_t index) const;
   /// By name, in ascending order.
@@ -59,9 +62,10 @@ class Datum {
 
  private:
   Kind kind_ = Kind::kNull;
-  double number_ = 0;
+  double number_ = 0;  // of a text: its first bytes, which decide most comparisons
   std::string text_{};
-  std::shared_ptr<const std::vector<Datum>> parts_{};  // of an object: name, value, name, ...
+  /// Of an object: name, value, name, ... Of a long text: one element that holds it.
+  std::shared_ptr<const std::vector<Datum>> parts_{};
 };
 
 /// `datum` for people: JSON with spaces, in which long texts and lists are cut short.

@@ -21,9 +21,9 @@ void write_api_call(JsonWriter& out, const Invocation& call, ClientId client, bo
   const auto returns = static_cast<char>(
       has_revisions && call.verb == ApiVerb::kPut ? ApiResult::kValue : row_of(call.verb).result());
   out.text({&returns, 1});
-  out.raw(call.arguments.json());
+  out.datum(call.arguments);
   if (!call.on.is_null() || call.handle != 0) {
-    out.raw(call.on.json());
+    out.datum(call.on);
     out.number(call.handle);
   }
   out.close(']');

@@ -7,6 +7,7 @@
 #include <cmath>
 #include <nlohmann/json.hpp>
 #include <stdexcept>
+#include <utility>
 
 #include "adapters/hosts/exec/call_frames.h"
 #include "adapters/hosts/exec/exec_payload.h"
@@ -275,8 +276,9 @@ std::string error_answer(std::uint64_t id, const Error& error) {
 // A damaged store may return any bytes, and JSON may not have them.
 std::string api_answer(std::uint64_t id, const Datum& api) {
   std::string line = begin_answer(id) + ",\"api\":";
-  const std::string text = api.json();
-  if (is_utf8(text)) return line + text + "}\n";
+  api.append_json(line);
+  if (is_utf8(line)) return std::move(line) + "}\n";
+  const std::string text = std::exchange(line, {});
   for (std::string_view rest = text; !rest.empty();) {
     const std::size_t length = utf8_length(rest);
     line += length == 0 ? "\\ufffd" : rest.substr(0, length);

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "checker/datum.h"
 #include "harness/formats/json/json_text.h"
 
 namespace causalcheck {
@@ -34,6 +35,10 @@ class JsonWriter {
   void text(std::string_view value) {
     raw("");
     append_json_string(out_, value);
+  }
+  void datum(const Datum& value) {
+    raw("");
+    value.append_json(out_);
   }
   template <class Number>
   void number(Number value) {
