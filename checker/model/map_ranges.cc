@@ -80,14 +80,13 @@ std::optional<Mismatch> check_rows(KeyAccess& keys, const KeyRange& range,
   }
   auto next = listed.begin();
   bool may_have_rows = false;
-  const auto [first, last] = range.within(keys.space());
+  const auto [first, last] = range.within_page(keys.space(), rows);
   for (auto entry = first; entry != last; ++entry) {
     const Datum& key = entry->first;
     may_have_rows = may_have_rows || (range.contains(key) && keys.may_be_present(entry->second));
     while (next != listed.end() && **next < key) ++next;
     if (next != listed.end() && **next == key) continue;
     if (entry->second.versions.size() == 1 && keys.may_be_absent(entry->second)) continue;
-    if (range.is_behind_page(key, rows)) continue;
     if (range.contains(key) && !keys.sees_absent(key)) return about_key(keys, key, "is missing");
   }
   if (!may_have_rows) keys.decide();
@@ -197,9 +196,14 @@ std::pair<Space::iterator, Space::iterator> KeyRange::within(Space& space) const
   return {first, high < low ? first : space.upper_bound(high)};
 }
 
-bool KeyRange::is_behind_page(const Datum& key, const std::vector<Datum>& rows) const {
-  if (rows.empty() || bounds["limit"].number() != static_cast<double>(rows.size())) return false;
-  return (bounds["reverse"].is_true() ? -1 : 1) * key.compare(key_of_row(rows.back())) > 0;
+std::pair<Space::iterator, Space::iterator> KeyRange::within_page(
+    Space& space, const std::vector<Datum>& rows) const {
+  const auto [first, last] = within(space);
+  if (rows.empty() || bounds["limit"].number() != static_cast<double>(rows.size()))
+    return {first, last};
+  const Datum& end = key_of_row(rows.back());
+  if (bounds["reverse"].is_true()) return {space.lower_bound(end), last};
+  return {first, space.upper_bound(end)};
 }
 
 KeyRange range_of(const Invocation& call, const Contract& contract) {

@@ -19,8 +19,9 @@ struct KeyRange {
   [[nodiscard]] bool contains(const Datum& key) const;
   /// A part of `space` outside which it contains no key.
   [[nodiscard]] std::pair<Space::iterator, Space::iterator> within(Space& space) const;
-  /// Whether `rows` reach the limit before `key`, and so say nothing of it.
-  [[nodiscard]] bool is_behind_page(const Datum& key, const std::vector<Datum>& rows) const;
+  /// The same without the keys after `rows`, if those reach the limit. It contains their keys.
+  [[nodiscard]] std::pair<Space::iterator, Space::iterator> within_page(
+      Space& space, const std::vector<Datum>& rows) const;
 };
 
 /// Of a call that takes a prefix, a range or no argument.

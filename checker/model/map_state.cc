@@ -344,6 +344,10 @@ void KeyAccess::write(const Datum& key, std::span<const Version> versions) {
     if ((is_weak || cursor.space.is_number()) && cursor.space == call_.invocation.on)
       add(cursor.view[key]);
   }
+  // A further delete of the same call cannot overfill the store.
+  if (std::exchange(has_written_, true) && versions.size() == 1 &&
+      versions[0].holds == Holds::kNothing)
+    return;
   const std::optional<double>& capacity = contract_.capacity;
   if (capacity && static_cast<double>(keys_held_in(state_, *capacity)) > *capacity) {
     state_.evictable_upto = std::max(state_.evictable_upto, index_);

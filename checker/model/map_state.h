@@ -187,6 +187,7 @@ class KeyAccess {
   Space* space_;
   bool narrows_;
   bool is_listing_ = false;
+  bool has_written_ = false;
 };
 
 /// The number that a counter holds: a number, or a text that is one.

@@ -123,8 +123,8 @@ causalcheck_add_mutant(model_rows_may_be_missing FILE model/map_ranges.cc
   FROM "!keys.sees_absent(key)"
   TO "false")
 causalcheck_add_mutant(model_pages_have_no_end FILE model/map_ranges.cc
-  FROM "range.is_behind_page(key, rows)"
-  TO "false")
+  FROM "range.within_page(keys.space(), rows)"
+  TO "range.within(keys.space())")
 causalcheck_add_mutant(model_count_too_low FILE model/map_ranges.cc
   FROM "count >= static_cast<double>(least)"
   TO "true")
