@@ -456,6 +456,7 @@ std::vector<std::string> secrets_for(std::optional<std::string_view> text) {
     const std::string_view variable = *entry;
     const std::size_t equals = variable.find('=');
     const std::string_view value = variable.substr(equals + 1);
+    if (value.size() < kScrubbedLengthLeast) continue;
     if (text && text->find(value) == std::string_view::npos) continue;  // the quicker test
     if (names_secret(variable.substr(0, equals)) && !is_harmless(value)) known.emplace_back(value);
   }

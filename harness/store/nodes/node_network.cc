@@ -176,7 +176,8 @@ std::optional<std::uint32_t> NodeNetwork::run_event(const Turn& turn) {
     node.inbox.push_back(turn);
     return std::nullopt;
   }
-  const Event event = std::exchange(queued, {.is_cancelled = true});
+  const Event event = std::move(queued);
+  events_[turn.event].is_cancelled = true;
   free_events_.push_back(turn.event);
   if (is_cancelled) return std::nullopt;
   mark_node(tick_, clock_, event.node);

@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <filesystem>
+#include <memory>
 #include <mutex>
 #include <sstream>
 #include <system_error>
@@ -24,7 +25,7 @@ namespace {
 struct SharedAssertions {
   QuietMutex mutex{};
   AssertionLog log{};
-  std::optional<ApiReply> of_background{};
+  std::unique_ptr<ApiReply> of_background{};
   std::atomic<bool> has_background{false};  // spares each call the lock
 };
 
@@ -48,23 +49,27 @@ class AssertionScope {
     SharedAssertions& all = shared_assertions();
     const std::lock_guard lock(all.mutex);
     if (!all.log.failed) all.log.failed = error_in_one_line(failure);
-    std::optional<ApiReply>& first = innermost != nullptr ? innermost->failed_ : all.of_background;
-    if (!first) first = std::move(failure);
-    all.has_background = all.of_background.has_value();
+    std::unique_ptr<ApiReply>& first =
+        innermost != nullptr ? innermost->failed_ : all.of_background;
+    if (!first) first = std::make_unique<ApiReply>(std::move(failure));
+    all.has_background = all.of_background != nullptr;
   }
 
   std::optional<ApiReply> take() {
     SharedAssertions& all = shared_assertions();
-    if (failed_ || !all.has_background) return std::exchange(failed_, std::nullopt);
-    const std::lock_guard lock(all.mutex);
-    all.has_background = false;
-    return std::exchange(all.of_background, std::nullopt);
+    if (!failed_ && all.has_background) {
+      const std::lock_guard lock(all.mutex);
+      all.has_background = false;
+      failed_ = std::move(all.of_background);
+    }
+    if (!failed_) return std::nullopt;
+    return std::move(*std::exchange(failed_, nullptr));
   }
 
  private:
   static inline thread_local AssertionScope* innermost = nullptr;
   AssertionScope* const outer_;
-  std::optional<ApiReply> failed_{};
+  std::unique_ptr<ApiReply> failed_{};
 };
 
 /// Known failures match on this text, so it names only these types.
@@ -103,18 +108,17 @@ ApiReply reply_of_current_exception() {
 
 std::optional<ApiReply> run_user_code(const std::function<void()>& work) {
   AssertionScope scope;
-  std::optional<ApiReply> thrown;
   try {
     work();
   } catch (const ApiRejected& refusal) {
-    thrown = ApiReply{ApiReply::Status::kRejected, refusal.what()};
+    return scope.take().value_or(ApiReply{ApiReply::Status::kRejected, refusal.what()});
   } catch (const ThrowSite&) {
     throw;
   } catch (...) {
-    thrown = reply_of_current_exception();
+    ApiReply thrown = reply_of_current_exception();
+    return scope.take().value_or(std::move(thrown));
   }
-  std::optional<ApiReply> failed = scope.take();
-  return failed ? failed : thrown;
+  return scope.take();
 }
 
 std::optional<ApiReply> run_user_setup(const std::function<void()>& work) {
