@@ -120,7 +120,7 @@ def verbs_of(state, space=""):
         "clear": lambda: [*map(put, keys())],
         "delete_range": lambda bounds: [*map(put, keys(**bounds))],
         "delete_prefix": lambda prefix: [*map(put, with_prefix(prefix))],
-        "snapshot": lambda: {"get": {"first": dict(scan()).get, "second": dict(() if WRONG == "handleWay" else scan()).get}},
+        "snapshot": lambda: {"get": {"first": dict(scan()).get, "second": dict(() if WRONG == "handle_way" else scan()).get}},
         "cursor": lambda: cursor_over(scan()),
         "maintain": lambda: WRONG == "maintain" and data.clear(),
         "sync": lambda: WRONG == "sync" and data.clear(),
