@@ -38,6 +38,7 @@ class NetworkScript {
             static_cast<std::int64_t>(driver_.contract().lag_ms))) {}
 
   NetworkRun run(const CallScript& script) && {
+    calls().reserve(script.size() + 1);
     const std::size_t settle = settle_in(script);
     if (settle < script.size())
       ending_.emplace(driver_, std::span(script).subspan(settle), lag_ms_);

@@ -152,9 +152,8 @@ void NodeNetwork::run(const NetworkStep& step) {
       clock_ = std::max(clock_, next);
     }
     if (queue_.empty() || queue_.front().due > end) break;
-    std::ranges::pop_heap(queue_, std::greater<>());
-    const Turn turn = queue_.back();
-    queue_.pop_back();
+    const Turn turn = queue_.front();
+    queue_.pop();
     const std::optional<std::uint32_t> reached = run_event(turn);
     depth_ = 0;
     if (!finished_.empty()) end_finished();
@@ -275,7 +274,7 @@ void NodeNetwork::send(std::uint32_t from, std::uint32_t to, std::shared_ptr<con
               .depth = depth_ + 1,
               .sent = is_traced ? tick_ : 0,
               .message = std::move(message)};
-  const auto post = [&](std::int64_t due, Event posted) {
+  const auto post = [&](std::int64_t due, Event&& posted) {
     const Turn turn = schedule(due, std::move(posted));
     if (due > clock_ + 1) way.delayed.push_back(turn);
   };
@@ -285,7 +284,7 @@ void NodeNetwork::send(std::uint32_t from, std::uint32_t to, std::shared_ptr<con
   } else {
     const NetworkStep::Mode mode = way.rule->mode;
     const std::int64_t late = clock_ + 1 + way.rule->ms;
-    if (mode == kCopy) post(usual, event);
+    if (mode == kCopy) post(usual, Event(event));
     if (mode == kDelay) way.floor = std::max(usual, late);
     if (mode != kDrop) post(mode == kDelay ? way.floor : late, std::move(event));
     if (!std::exchange(way.has_hit, true)) told_.hits.push_back(way.rule->fault);
@@ -314,21 +313,16 @@ void NodeNetwork::schedule_timer(std::int64_t ms, std::shared_ptr<NodeTimer> tim
   watch_for_storm(node, 0);
 }
 
-NodeNetwork::Turn NodeNetwork::schedule(std::int64_t due, Event event) {
+NodeNetwork::Turn NodeNetwork::schedule(std::int64_t due, Event&& event) {
   if (free_events_.empty()) {
-    free_events_.push_back(static_cast<std::uint32_t>(events_.size()));
+    free_events_.push_back(events_.size());
     events_.emplace_back();
   }
   const Turn turn{due, ++scheduled_, free_events_.back()};
   free_events_.pop_back();
   events_[turn.event] = std::move(event);
-  put_in_queue(turn);
+  queue_.push(turn, clock_);
   return turn;
-}
-
-void NodeNetwork::put_in_queue(const Turn& turn) {
-  queue_.push_back(turn);
-  std::ranges::push_heap(queue_, std::greater<>());
 }
 
 void NodeNetwork::heal(Link& link) {
@@ -369,7 +363,7 @@ void NodeNetwork::resume(std::uint32_t id) {
   nodes_[id].is_paused = false;
   for (Turn turn : std::exchange(nodes_[id].inbox, {})) {
     if (events_[turn.event].kind == Event::Kind::kCall) turn.due = -1;
-    put_in_queue(turn);
+    queue_.push(turn, clock_);
   }
 }
 

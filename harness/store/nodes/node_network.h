@@ -11,6 +11,7 @@
 #include "harness/store/network_steps.h"
 #include "harness/store/node_context.h"
 #include "harness/store/nodes/node_life.h"
+#include "harness/store/nodes/turn_queue.h"
 
 namespace causalcheck {
 
@@ -43,16 +44,7 @@ class NodeNetwork {
     std::shared_ptr<const void> message{};
     std::shared_ptr<NodeTimer> timer{};
   };
-  /// The place of an event in the queue.
-  struct Turn {
-    std::int64_t due = 0;
-    std::uint64_t order = 0;
-    std::uint32_t event = 0;  // an index into `events_`
-
-    bool operator>(const Turn& other) const {
-      return due != other.due ? due > other.due : order > other.order;
-    }
-  };
+  using Turn = TurnQueue::Turn;  // its event is an index into `events_`
   struct Link {
     std::optional<NetworkStep> rule{};
     bool has_hit = false;
@@ -112,8 +104,7 @@ class NodeNetwork {
   void end(std::uint32_t number, ApiReply reply);
   void send(std::uint32_t from, std::uint32_t to, std::shared_ptr<const void> message);
   void schedule_timer(std::int64_t ms, std::shared_ptr<NodeTimer> timer);
-  Turn schedule(std::int64_t due, Event event);
-  void put_in_queue(const Turn& turn);
+  Turn schedule(std::int64_t due, Event&& event);
   void watch_for_storm(std::uint32_t node, std::uint32_t depth);
   [[nodiscard]] std::uint64_t random(std::uint32_t id);
   [[nodiscard]] bool is_over() const { return told_.is_over(); }
@@ -144,9 +135,9 @@ class NodeNetwork {
   std::deque<NodeLife> lives_{};
   std::vector<Node> nodes_;
   std::vector<Link> links_;
-  std::vector<Turn> queue_{};  // a heap
+  TurnQueue queue_{};
   std::vector<Event> events_{};
-  std::vector<std::uint32_t> free_events_{};
+  std::vector<std::size_t> free_events_{};
   std::deque<Call> calls_{};
   std::vector<std::pair<std::uint32_t, ApiReply>> finished_{};
   std::map<ClientId, Moved> moved_{};
