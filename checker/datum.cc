@@ -15,6 +15,7 @@ namespace {
 constexpr std::size_t kBriefTextBytes = 32;
 constexpr std::size_t kBriefEndBytes = 6;
 constexpr std::size_t kBriefItems = 6;
+constexpr std::size_t kOrderedBytes = 6;  // a double holds so many exactly
 
 const Datum& null_datum() {
   static const Datum kNull;
@@ -23,9 +24,8 @@ const Datum& null_datum() {
 
 /// Texts are in the order of these numbers, unless those are equal.
 double order_of_text(std::string_view text) {
-  constexpr std::size_t kExactBytes = 6;
   std::int64_t order = 0;
-  for (std::size_t i = 0; i < kExactBytes; ++i)
+  for (std::size_t i = 0; i < kOrderedBytes; ++i)
     order = 256 * order + (i < text.size() ? static_cast<unsigned char>(text[i]) : 0);
   return static_cast<double>(order);
 }
@@ -158,8 +158,9 @@ Datum::Members Datum::members() const {
 }
 
 const Datum& Datum::operator[](std::string_view name) const {
-  for (std::size_t i = 0; is_object() && parts_ != nullptr && i < parts_->size(); i += 2) {
-    if ((*parts_)[i].text() == name) return (*parts_)[i + 1];
+  if (!is_object() || parts_ == nullptr) return null_datum();
+  for (auto part = parts_->begin(); part != parts_->end(); part += 2) {
+    if (part->text() == name) return part[1];
   }
   return null_datum();
 }
@@ -191,7 +192,12 @@ Datum Datum::with(std::string_view name, Datum value) const {
 int Datum::compare(const Datum& other) const {
   if (kind_ != other.kind_) return kind_ < other.kind_ ? -1 : 1;
   if (number_ != other.number_) return number_ < other.number_ ? -1 : 1;
-  if (is_text()) return &text() == &other.text() ? 0 : text().compare(other.text());
+  if (is_text()) {
+    const std::size_t size = text().size();
+    const bool is_same =
+        size <= kOrderedBytes ? size == other.text().size() : &text() == &other.text();
+    return is_same ? 0 : text().compare(other.text());
+  }
   if (parts_ == other.parts_) return 0;
   if (parts_ == nullptr || other.parts_ == nullptr) return parts_ == nullptr ? -1 : 1;
   for (std::size_t i = 0; i < std::min(parts_->size(), other.parts_->size()); ++i) {

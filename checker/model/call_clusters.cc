@@ -38,7 +38,7 @@ NamedKeys::NamedKeys(const History& history, const Contract& contract)
   std::set<KeyPlace> named;
   for (const ApiCall& call : history.api_calls) {
     const Datum space = call.invocation.on.is_text() ? call.invocation.on : Datum();
-    for_each_named_key(call.invocation, [&](const Datum& key) { named.emplace(space, key); });
+    for_each_named_key(call.invocation, [&](const Datum& key) { named.insert({space, key}); });
   }
   places_.assign(named.begin(), named.end());
 }

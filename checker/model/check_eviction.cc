@@ -108,7 +108,7 @@ class EvictionCheck {
     const bool adds = is_among(call.verb, {kPut, kPutIfAbsent, kGetOrPut});
     const bool uses = adds || call.verb == kGet || call.verb == kHas;
     const bool removes = is_among(call.verb, {kDelete, kRemove, kTake});
-    if (adds) written_.insert(call.arguments);
+    if (adds && has_get_or_put_) written_.insert(call.arguments);
     if (uses) decide_refreshing(call);
     for (Cache& cache : caches_) {
       if (call.verb == kClear) cache.used.clear();
@@ -139,6 +139,9 @@ class EvictionCheck {
   const double capacity_;
   const bool is_lru_;
   std::string first_get_{};
+  const bool has_get_or_put_ = std::ranges::any_of(history_.api_calls, [](const ApiCall& call) {
+    return call.invocation.verb == ApiVerb::kGetOrPut;
+  });
   std::set<Datum> written_{};  // pairs of a key and a value
   std::vector<Cache> caches_{Cache{}};
 };

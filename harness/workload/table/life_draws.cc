@@ -209,17 +209,17 @@ class Life : ScriptDraws {
     for (const std::size_t place : places) {
       const Datum& key = arguments.keys()[place];
       const bool puts = change == Change::kPuts || (change == Change::kMixed && !draws.one_in(3));
-      std::vector<Datum> given{key};
-      if (puts) given.push_back(arguments.value());
+      const Datum value = puts ? arguments.value() : Datum();
+      const auto given = [&] { return puts ? std::vector{key, value} : std::vector{key}; };
       writes_ += puts ? 1 : 0;
       if (method.verb == ApiVerb::kBegin) {
-        add_call({puts ? ApiVerb::kPut : ApiVerb::kDelete}, std::move(given), transaction);
+        add_call({puts ? ApiVerb::kPut : ApiVerb::kDelete}, given(), transaction);
       } else if (row.reach == ApiReach::kKey) {
-        add_call(method, std::move(given));
+        add_call(method, given());
       } else if (!has_steps(row.argument())) {
-        items.push_back(puts ? Datum::of_list(std::move(given)) : key);
+        items.push_back(puts ? Datum::of_list(given()) : key);
       } else if (puts) {
-        items.push_back(Datum::of_object({{"key", key}, {"op", "put"}, {"value", given[1]}}));
+        items.push_back(Datum::of_object({{"key", key}, {"op", "put"}, {"value", value}}));
       } else {
         items.push_back(Datum::of_object({{"key", key}, {"op", "delete"}}));
       }
