@@ -25,6 +25,13 @@ class Endings(ProgramTest):
             with self.subTest(words):
                 self.assertIn(text, self.fuzz(words, 1))
 
+    def test_one_seed_in_24_restarts_all_nodes_after_each_kind_of_write(self):
+        for level, seed in ("causal", 9), ("session", 33), ("eventual", 57):
+            for bug, code in ("", 0), ("saves-deletes-late", 1):
+                with self.subTest(f"{level} {bug}"):
+                    self.sh(f"causalcheck fuzz 'exec:node {SOURCE}/tests/network/last_writer.js {level} spreads-late {bug}' "
+                            f"--seed {seed} --runs 1 --faults crash {FIND_ONLY}", code)
+
     def test_a_fault_outlasts_the_retries(self):
         self.assertIn("convergence breaks", self.fuzz("eventual gives-up", 1, f"--faults partition {FIND_ONLY}"))
 

@@ -6,6 +6,8 @@ const {serve, Rejected} = require('../../libraries/node/api');
 function replica(node, is) {
   const {kept} = node, hasRestarted = Boolean(kept.rows), rows = kept.rows ??= new Map();
   kept.clock ??= 0;
+  if (kept.undo) rows.set(...kept.undo);
+  delete kept.undo;
   const isOut = () => hasRestarted && node.id === 2 && (is('never-rejoins') || (is('rejoins-late') && ticks < 100));
   const spread = () => node.peers.forEach((peer) => node.send(peer, [...rows]));
   let ticks = 0, wroteAt = 0, writes = 0, compactions = 0;
@@ -15,6 +17,7 @@ function replica(node, is) {
   }));
   node.every(is('repairs-slowly') ? 20 : 200, () => {
     ++ticks;
+    delete kept.undo;
     if (is('drops-tombstones')) rows.forEach((row, key) => node.monotonic() > row.deletedAt + 5000 && rows.delete(key));
     if (is('repairs-slowly') ? ticks % 3000 === 0 : !is('gives-up') || ticks < wroteAt + 60) spread();
   });
@@ -31,12 +34,13 @@ function replica(node, is) {
     rows.set(key, {value: is('trims') ? value?.trim() : value, time: (kept.clock = time) + node.id / 4});
     if (is('drops-tombstones') && value === undefined) rows.get(key).deletedAt = node.monotonic();
     wroteAt = ticks;
-    spread();
+    if (!is('spreads-late')) spread();
   };
   return {
     get, put,
     delete(key) {
       if (is('dead-delete') && hasRestarted) throw new Error('the log of tombstones is closed');
+      if (is('saves-deletes-late') && rows.has(key)) kept.undo = [key, rows.get(key)];
       if (!is('idle-delete')) put(key, undefined);
     },
     ...(is('compacts') && {maintain() { if (++compactions === 12 && kept.clock < 40 && is('compacts-all')) rows.clear(); }}),

@@ -7,6 +7,7 @@
 #include "harness/workload/plan/aim.h"
 #include "harness/workload/table/burst_draws.h"
 #include "harness/workload/table/call_draws.h"
+#include "harness/workload/table/network/network_draws.h"
 #include "harness/workload/table/watch_draws.h"
 
 namespace causalcheck {
@@ -74,6 +75,8 @@ std::array<ScriptShare, 8> script_shares(const ApiMenu& menu, const Plan& plan, 
 }  // namespace
 
 KindOfRun kind_of_script(const ApiMenu& menu, const Plan& plan, bool is_calm, ShapeDraws& draws) {
+  if (!is_calm && restarts_after_writes(menu, plan.seed) && can_run(KindOfRun::kMap, menu, plan))
+    return KindOfRun::kEffects;
   std::vector<KindOfRun> lots;
   for (const ScriptShare& share : script_shares(menu, plan, is_calm))
     lots.insert(lots.end(), share.applies ? share.weight : 0, share.kind);

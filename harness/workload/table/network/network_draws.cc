@@ -86,12 +86,17 @@ class NetworkDraws : NetworkEntries {
       return call->client == "A" && call->invocation.verb != ApiVerb::kOperation;
     });
     const std::string client = client_label(draws_.one_in(2) ? 0 : draws_.below(nodes_));
+    const bool restarts = has(FaultKind::kCrash) && restarts_after_writes(menu_, seed_);
     gap_ = 2 * pace_.start_ms;
     for (ScriptEntry* const call : calls_) {
       if (has_one_client) call->client = client;
       call->timing.wait_ms = pace_.patience_ms();
       add(std::move(*call));
       gap_ = 1;
+      if (!restarts || !script_.back().writes()) continue;
+      gap_ = 0;
+      add_change({FaultKind::kCrash}, false);
+      gap_ = 1 + 2 * std::max(pace_.start_ms, pace_.failover_ms);
     }
   }
 
@@ -352,12 +357,18 @@ bool has_rough_links(const ApiMenu& menu, std::uint64_t seed) {
          ShapeDraws(split_mix(seed) + 32).below(8) < (menu.network.call_ms > 0 ? 5U : 2U);
 }
 
+bool restarts_after_writes(const ApiMenu& menu, std::uint64_t seed) {
+  return menu.offer.network && !menu.offer.network->is_real_time && menu.contract.restarts &&
+         !aim_of(seed) && seed % 24 == 9;
+}
+
 FaultSet take_network_faults(const PlanOptions& options, const ApiMenu& menu, Plan& plan) {
   constexpr std::uint32_t kRunsPerCalmRun = 16;
   const FaultSet armed = faults_of(std::exchange(plan.faults, {}));
   if (aim_of(plan.seed)) return armed;
   // A campaign in real time has too few runs to leave faults out of any.
   if (menu.offer.network->is_real_time) return faults_of(options.faults);
+  if (restarts_after_writes(menu, plan.seed)) return faults_of(options.faults);
   // Errors and wrong results that need no fault are the easiest to understand.
   if (ShapeDraws(split_mix(plan.seed) + 12).one_in(kRunsPerCalmRun)) return {};
   return has_rough_links(menu, plan.seed) ? faults_of(options.faults) : armed;

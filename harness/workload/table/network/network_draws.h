@@ -10,6 +10,10 @@ namespace causalcheck {
 /// keys.
 [[nodiscard]] bool has_rough_links(const ApiMenu& menu, std::uint64_t seed);
 
+/// Whether this run probes each kind of write, and restarts all nodes right after it. Seeds take
+/// turns, so that the shortest default campaign has one.
+[[nodiscard]] bool restarts_after_writes(const ApiMenu& menu, std::uint64_t seed);
+
 /// Disarms `plan`, and returns the faults for its network.
 [[nodiscard]] FaultSet take_network_faults(const PlanOptions& options, const ApiMenu& menu,
                                            Plan& plan);
@@ -19,7 +23,7 @@ namespace causalcheck {
 ///
 /// Each run has its own rates of faults, of overlapping calls and of long waits (swarm testing).
 /// Long waits are as long as the store's timers and failovers, which the menu's NetworkPace has.
-/// A script that `is_sequential` gets neither faults nor overlaps.
+/// A script that `is_sequential` gets no overlaps, and no faults but those restarts.
 void draw_network(ShapeDraws& draws, const ApiMenu& menu, FaultSet armed, bool is_sequential,
                   Plan& plan);
 
