@@ -216,6 +216,12 @@ class Adapters(ApiTest):
         self.holds(self.adapter(lazy % "map.delete(k)", "{clock: true}"))
         self.breaks(self.adapter(lazy % "put(k, '', -1)", "{clock: true}"), f"--runs 300 {FIND_ONLY}")
 
+    def test_a_put_renews_a_time_to_live_of_any_length(self) -> None:
+        cache = ("({now}) => { const map = new Map(), ttl_ms = 864e5, get = (k) => (map.get(k)?.until > now() ? map.get(k).v : undefined); "
+                 "return {get, put: (k, v) => %s || map.set(k, {v, until: now() + ttl_ms}), contract: {ttl_ms}}; }")
+        self.holds(self.adapter(cache % "false", "{clock: true}"))
+        self.breaks(self.adapter(cache % "get(k) === v", "{clock: true}"), f"--runs 300 {FIND_ONLY}")
+
     def test_a_listing_may_repeat_a_key_only_in_a_race(self) -> None:
         live = ("() => { const map = new Map(); return {put: async (k, v) => (map.delete(k), map.set(k, v)), get: async (k) => map.get(k), "
                 "async *values() { for (const v of map.values()) yield v; }, async *keys() { for (const k of map.keys()) yield* %s; }}; }")

@@ -395,7 +395,7 @@ class Survey : TrialScript {
     constexpr double kMinute = 60'000;
     const double ttl_ms = menu_.contract.ttl_ms;
     if (ttl_ms > 0 && ttl_ms <= model::kExpirySlackMs) {
-      note_gap(pools_.left_out, Gap::kLostValues);
+      note_gap(pools_.left_out, Gap::kLostValues, {}, Datum::of_number(ttl_ms).json());
     }
     if (!can_choose_ttl() && ttl_ms == 0) return;
     if (!pools_.moves_clock) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <map>
 #include <utility>
 
@@ -133,7 +134,12 @@ void CallDraws::add_wait() {
   const bool is_moved = menu_.pools.moves_clock;
   if (is_moved && faults_.restarts_process()) return;
   if (!is_moved && (std::exchange(has_waited_, true) || !draws_.one_in(4))) return;
-  const Datum ms = Datum::of_number(is_moved ? draws_.one_of(kWaits) : kRealWaitMs);
+  // A value outlives two such waits only if a write between them has renewed it.
+  const double most_of_ttl = std::min<double>(std::ceil(0.7 * menu_.contract.ttl_ms), kLongTtlMs);
+  const bool fits_ttl = is_moved && most_of_ttl > 0 && draws_.one_in(2);
+  const Datum ms = Datum::of_number(fits_ttl   ? most_of_ttl
+                                    : is_moved ? draws_.one_of(kWaits)
+                                               : kRealWaitMs);
   const Datum is_late = Datum::of_boolean(is_moved && draws_.one_in(3));
   add_call({ApiVerb::kWait}, "A").arguments = Datum::of_list({ms, is_late});
 }
