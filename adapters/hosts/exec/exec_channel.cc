@@ -9,6 +9,7 @@
 
 #include "adapters/hosts/exec/lock_step/step_protocol.h"
 #include "harness/campaign/runner_report.h"
+#include "harness/formats/json/json_datum.h"
 #include "harness/formats/json/json_text.h"
 #include "harness/run/schedule/loop/event_loop.h"
 #include "harness/store/output_marks.h"
@@ -528,6 +529,11 @@ void ExecChannel::break_off(const std::string& line, const std::string& why) {
   child_->end(Clock::now());
   how_ = "was killed for invalid output";
   has_exited_ = false;
+  // A library has written this line from the user's declarations.
+  if (parse_datum(line)["served_by"].is_object()) {
+    broken_ = fmt::format("{}: {}{}", spec_, excerpt_of(why, kProblemShownMax), last_words());
+    return;
+  }
   broken_ = fmt::format("{}: line {} of the adapter's output is invalid: {}; the line: {}{}", spec_,
                         lines_, excerpt_of(why, kProblemShownMax), excerpt_of(line, kLineShownMax),
                         last_words());
