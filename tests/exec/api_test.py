@@ -222,6 +222,25 @@ class Adapters(ApiTest):
         self.holds(self.adapter(cache % "false", "{clock: true}"))
         self.breaks(self.adapter(cache % "get(k) === v", "{clock: true}"), f"--runs 300 {FIND_ONLY}")
 
+    def test_the_invariant_follows_each_recovery(self) -> None:
+        """The next write repairs this store. Seed 4 takes crash images."""
+        store = ("({folder}) => { const fs = require('fs'), log = folder + '/log', lock = folder + '/lock'; let isTorn = fs.existsSync(lock); "
+                 "const map = new Map(fs.readFileSync(log, {flag: 'a+'}).toString().split('\\n').slice(0, -1).map((line) => JSON.parse(line))); "
+                 "fs.writeFileSync(lock, ''); return {get: (k) => map.get(k), close: () => fs.rmSync(lock), invariant: () => %s, "
+                 "put(k, v) { isTorn = false; fs.appendFileSync(log, JSON.stringify([k, v]) + '\\n'); map.set(k, v); }}; }")
+        for seed in 1, 4:
+            fuzz = f"causalcheck fuzz 'exec:node adapter.js' --faults crash --vary keys --events 8 --seed {seed} --runs 1 {FIND_ONLY}"
+            self.adapter(store % "true", "{folder: true}")
+            self.sh(fuzz)
+            self.adapter(store % "!isTorn", "{folder: true}")
+            self.assertIn("invariant()", self.sh(fuzz, 1))
+
+    def test_a_wrong_contract_is_refused_without_its_protocol(self) -> None:
+        command = self.adapter("() => fromMap(new Map(), {durability: 'sync'})")
+        said = self.sh(f"causalcheck fuzz 'exec:{command}'", 4)
+        self.assertIn("so the table needs sync", said)
+        self.assertNotIn("outcome", said)
+
     def test_a_listing_may_repeat_a_key_only_in_a_race(self) -> None:
         live = ("() => { const map = new Map(); return {put: async (k, v) => (map.delete(k), map.set(k, v)), get: async (k) => map.get(k), "
                 "async *values() { for (const v of map.values()) yield v; }, async *keys() { for (const k of map.keys()) yield* %s; }}; }")

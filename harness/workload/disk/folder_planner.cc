@@ -258,6 +258,8 @@ bool FolderPlanner::begin_round(Plan& plan) {
     plan.store = menu_->contract.is_owned ? StoreNeed::kDisposable : StoreNeed::kAny;
     // The images are judged by the claims of the run, and corruption would waive most of those.
     if (!(armed & kCrashes).empty()) armed = armed & kCrashes;
+    // A store need not be sound after its files were damaged.
+    if (!kinds_of_round().contains(FaultKind::kCorruption)) add_invariants(*menu_, script_.reads);
   }
   use_script(script_.whole(), armed, plan);
   stage_ = Stage::kRecords;

@@ -27,6 +27,13 @@ const Invocation& first_way_of(const ApiMenu& menu, ApiVerb verb) {
   return *std::ranges::find(menu.methods, verb, &Invocation::verb);
 }
 
+void add_invariants(const ApiMenu& menu, CallScript& script) {
+  for (const Invocation& method : menu.methods) {
+    if (method.verb == ApiVerb::kInvariant)
+      script.push_back({.verb = Verb::kInvoke, .invocation = method});
+  }
+}
+
 const std::vector<Datum>& keys_beside_namespaces() {
   static const std::vector<Datum> kKeys{"a", "ab", "abc", "b"};
   return kKeys;

@@ -17,6 +17,8 @@ namespace causalcheck {
 [[nodiscard]] bool menu_has(const ApiMenu& menu, ApiVerb verb);
 /// The menu has `verb`.
 [[nodiscard]] const Invocation& first_way_of(const ApiMenu& menu, ApiVerb verb);
+/// Appends a call of each way of the store's own check.
+void add_invariants(const ApiMenu& menu, CallScript& script);
 /// These keys begin like a namespace, and have no separator that could put them inside one.
 [[nodiscard]] const std::vector<Datum>& keys_beside_namespaces();
 

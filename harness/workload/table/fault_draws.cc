@@ -8,6 +8,7 @@
 #include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/arguments.h"
+#include "harness/workload/table/call_draws.h"
 #include "harness/workload/table/client_restarts.h"
 
 namespace causalcheck {
@@ -167,6 +168,7 @@ void FaultDraws::add_to(ScriptEntry& entry, FaultKind kind) {
 
 // A later write would hide what the recovery has lost. The latest writes are most at risk.
 void FaultDraws::read_back() {
+  add_invariants(menu_, plan_.script);
   const auto get = std::ranges::find(menu_.methods, ApiVerb::kGet, &Invocation::verb);
   if (get == menu_.methods.end()) return;
   std::set<std::pair<Datum, Datum>> keys;
