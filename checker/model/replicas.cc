@@ -41,16 +41,16 @@ std::optional<std::size_t> write_behind_count(
     const std::function<ReadFit(const KeyRead&)>& fit_of) {
   for (const bool is_empty : {true, false}) {
     double keys = 0;  // that may be empty, or may have a value
-    std::optional<std::size_t> blamed;
+    ReadFit blamed;
     for (const std::size_t key : counted.keys) {
       const bool is_free = accesses.keys[key].may_expire || (is_empty && accesses.may_evict);
       const KeyRead read{key, is_empty ? KeyRead::Shows::kNothing : KeyRead::Shows::kSomeValue};
       const ReadFit fit = is_free ? ReadFit{true} : fit_of(read);
       keys += fit.is_possible ? 1 : 0;
-      if (!fit.is_possible && fit.ruled_out) blamed = fit.ruled_out;
+      if (!fit.is_possible && fit.ruled_out && fit.hops >= blamed.hops) blamed = fit;
     }
     const auto all = static_cast<double>(counted.keys.size());
-    if (keys < (is_empty ? all - counted.count : counted.count)) return blamed;
+    if (keys < (is_empty ? all - counted.count : counted.count)) return blamed.ruled_out;
   }
   return std::nullopt;
 }

@@ -247,12 +247,17 @@ class SessionOrder {
   }
 
   void check_count(std::size_t call, const KeyCount& counted) {
-    const auto stale = write_behind_count(counted, accesses_, [&](const KeyRead& read) {
+    bool explains = false;
+    const auto fit_of = [&](const KeyRead& read) {
       count_evidence(call, read.key, limit_of(call));
       if (!fresh_sources(call, read, limit_of(call), 1).empty()) return ReadFit{true};
-      return ReadFit{false, last_source(call, read)};
-    });
-    if (stale) fail(call, *stale);
+      const std::optional<std::size_t> last = last_source(call, read);
+      return ReadFit{false, last,
+                     last && explains ? chain_to(session(call).known[*last].stale_by).size() : 0};
+    };
+    explains = write_behind_count(counted, accesses_, fit_of).has_value();
+    if (!explains) return;
+    if (const auto stale = write_behind_count(counted, accesses_, fit_of)) fail(call, *stale);
   }
 
   // A sibling that another one has hidden shows again only if a third write replaces that one

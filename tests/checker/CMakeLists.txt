@@ -17,6 +17,7 @@ causalcheck_add_tests(NAME checker_tests SANITIZED
     replica_rules_test.cc
     shorthand_test.cc
     snapshot_group.h
-    datum_test.cc error_class_test.cc
+    datum_test.cc
+    error_class_test.cc
     unsynced_test.cc
   DEPS causalcheck::checker causalcheck::random_histories rapidcheck)

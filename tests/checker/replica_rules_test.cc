@@ -50,6 +50,11 @@ class ReplicaStory {
   [[nodiscard]] std::uint64_t chains() const {
     return model::check_replicas(history_)[Guarantee::kCausal].checked;
   }
+  [[nodiscard]] std::string expected() const {
+    return model::check_replicas(history_)[Guarantee::kCausal]
+        .failure.value_or(model::Failure{})
+        .mismatch.expected;
+  }
   /// The first guarantee of replicas that breaks, or else nothing.
   [[nodiscard]] std::string broken() const {
     for (const auto& [id, result] : model::check_replicas(history_)) {
@@ -77,6 +82,15 @@ TEST(ReplicaRules, OnlyAChainThroughAnotherKeyCounts) {
   EXPECT_EQ(written().get('B', {}, "y").get('B', {}).chains(), 0U);
   EXPECT_EQ(written().get('B', "1").get('B', "2", "y").get('B', "1").chains(), 0U);
   EXPECT_EQ(written().settle().get('B', "2", "y").get('B', "1").chains(), 0U);
+}
+
+TEST(ReplicaRules, ALowCountBlamesTheKeyThatItsReaderHasNotSeen) {
+  for (const auto& [cause, effect] : {std::pair<Datum, Datum>("x", "y"), {"y", "x"}}) {
+    ReplicaStory story(Consistency::kCausal);
+    story.put('C', "1", cause).get('B', "1", cause).put('B', "2", effect).get('A', "2", effect);
+    EXPECT_EQ(story.call('A', ApiVerb::kSize, {}, Datum::of_number(1)).expected(),
+              cause.json() + R"( to hold "1")");
+  }
 }
 
 TEST(ReplicaRules, ASiblingComesBackOnlyIfTheOtherOneIsReplaced) {
