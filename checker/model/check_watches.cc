@@ -97,7 +97,9 @@ class WatchCheck {
       for (auto event = first; event != last; ++event) take_event(*event, {first, last});
       first = last;
     }
-    const bool has_had_time = result["timed_out"].is_true() && history_.faults.empty();
+    const auto is_later = [&call](const FaultWindow& fault) { return fault.start > call.end; };
+    const bool has_had_time =
+        result["timed_out"].is_true() && std::ranges::all_of(history_.faults, is_later);
     if (has_had_time && has_seen_all_) check_silence(call.invocation.arguments.at(0));
   }
 

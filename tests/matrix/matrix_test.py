@@ -191,6 +191,14 @@ class AfterTheFault(Matrix):
                 history = self.read(self.result(command, 1)["violations"][0]["artifact"] + "/history.jsonl")
                 self.assertIn(f'"{cell.column.split("/")[1]}"', history.partition("\n")[2])
 
+    def test_a_later_crash_does_not_excuse_a_silent_watch(self) -> None:
+        script = [{"invoke": "watch", "args": ["a"], "handle": 1}, {"invoke": "put", "args": ["a", "v1"]},
+                  {"invoke": "catchUp", "args": ["a"], "on": 1}, {"faults": ["crash"]}, {"invoke": "get", "args": ["a"]}]
+        for row, code in ("none", 0), ("watch", 1):
+            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "script": script,
+                                                "backend": f"exec:node {HERE}/store.js folder {row} put get watch"}))
+            self.sh("causalcheck replay plan.json --times 1", code)
+
     def test_each_verb_is_decided_after_each_fault_of_a_request(self) -> None:
         """A store cannot tell that such a fault has hit. A decided result is one that the checker could have rejected."""
         for cell in (cell for cell in self.cells() if cell.column.startswith("table/")):
