@@ -241,6 +241,11 @@ class Adapters(ApiTest):
         self.assertIn("so the table needs sync", said)
         self.assertNotIn("outcome", said)
 
+    def test_a_write_comes_between_a_snapshot_and_its_first_read(self) -> None:
+        store = "(env, map = new Map()) => ({...fromMap(map), snapshot(view = %s) { return {get: (k) => (view ??= new Map(map)).get(k)}; }})"
+        self.holds(self.adapter(store % "new Map(map)"), "--runs 2 --events 4")
+        self.breaks(self.adapter(store % "null"), f"--runs 2 --events 4 {FIND_ONLY}")
+
     def test_a_listing_may_repeat_a_key_only_in_a_race(self) -> None:
         live = ("() => { const map = new Map(); return {put: async (k, v) => (map.delete(k), map.set(k, v)), get: async (k) => map.get(k), "
                 "async *values() { for (const v of map.values()) yield v; }, async *keys() { for (const k of map.keys()) yield* %s; }}; }")
