@@ -20,15 +20,28 @@ const isPromise = (value) => typeof value?.then === 'function';
 /** @template T @param {any} value @param {(value: any) => T} next @returns {T | Promise<T>} */
 const after = (value, next) => (isPromise(value) ? value.then(next) : next(value));
 
+/** @type {Map<string, [verb: string, way?: string]>} New strings would make each lookup in a table slow. */
+const knownMethods = new Map();
+
+/** @param {string} method */
+function partsOf(method) {
+  let parts = knownMethods.get(method);
+  if (!parts) {
+    const dot = method.indexOf('.');
+    knownMethods.set(method, parts = dot < 0 ? [method] : [method.slice(0, dot), method.slice(dot + 1)]);
+  }
+  return parts;
+}
+
 /** The function of `table` for "get" or "get.peek". A bare verb is its first way. @param {Table} table @param {string} method */
 function functionOf(table, method) {
   const own = table[method];
   if (typeof own === 'function') return own;
-  const [verb, ...way] = method.split('.');
-  if (verb === 'operation') return table.operations?.[way.join('.')]?.run;
+  const [verb, way] = partsOf(method);
+  if (verb === 'operation') return table.operations?.[way ?? '']?.run;
   const ways = table[verb];
   if (typeof ways !== 'object' || ways === null) return undefined;
-  return way.length > 0 ? ways[way.join('.')] : Object.values(ways)[0];
+  return way !== undefined ? ways[way] : Object.values(ways)[0];
 }
 
 /** Such as "get.peek". A library's own object may have getters, which must not run. @param {Table | undefined} table */

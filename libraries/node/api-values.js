@@ -44,6 +44,7 @@ class Encoder {
 
   /** A key, or a [key, value] pair. Keys are text even where values are bytes. @param {any} row */
   row(row) {
+    if (typeof row === 'string') return row;
     const key = (/** @type {unknown} */ given) => (given instanceof Uint8Array ? Buffer.from(given).toString() : this.value(given));
     return Array.isArray(row) ? [key(row[0]), this.value(row[1])] : key(row);
   }
