@@ -193,7 +193,7 @@ class AfterTheFault(Matrix):
 
     def test_a_later_crash_does_not_excuse_a_silent_watch(self) -> None:
         script = [{"invoke": "watch", "args": ["a"], "handle": 1}, {"invoke": "put", "args": ["a", "v1"]},
-                  {"invoke": "catchUp", "args": ["a"], "on": 1}, {"faults": ["crash"]}, {"invoke": "get", "args": ["a"]}]
+                  {"invoke": "catchUp", "args": ["a"], "on": 1}, {"inject": "crash"}, {"invoke": "get", "args": ["a"]}]
         for row, code in ("none", 0), ("watch", 1):
             self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "script": script,
                                                 "backend": f"exec:node {HERE}/store.js folder {row} put get watch"}))
