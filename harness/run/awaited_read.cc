@@ -60,11 +60,10 @@ bool lacks_latest_write(const History& history, const model::Contract& contract,
          (is_link && std::ranges::any_of(last.misses, [&](std::size_t i) { return lacks({i}); }));
 }
 
-// Under faults, or without a claim of convergence, no time says that the replicas agree. And a
+// Without a claim of convergence, no time says that the replicas agree. And a
 // write that has had no effect only once may have lost a race, which is not worth the whole lag.
 bool needs_whole_lag(ScriptEntry::Await how, const History& history) {
-  return how == ScriptEntry::Await::kLag && history.faults.empty() &&
-         is_claimed(history.declared, Guarantee::kConvergence) &&
+  return how == ScriptEntry::Await::kLag && is_claimed(history.declared, Guarantee::kConvergence) &&
          has_waited_in_vain(history.api_calls);
 }
 
@@ -73,7 +72,7 @@ void await_latest_write(ScriptEntry::Await how, const AgreementLimits& limits, R
   const History& history = recorder.history();
   const model::Contract contract = model::contract_of(offer_in(history), history.declared);
   if (contract.sees_latest()) return;
-  const bool is_link = !needs_whole_lag(how, history);
+  const bool is_link = !history.faults.empty() || !needs_whole_lag(how, history);
   const Time limit = is_link ? time_for_link(limits) : time_to_agree(limits);
   const Time began = runtime.now();
   Time waited{};  // before the last try

@@ -12,7 +12,7 @@ namespace causalcheck {
 /// Whether the last call read a key of the latest write, and did not show that write.
 [[nodiscard]] bool lacks_latest_write(const History& history, const model::Contract& contract,
                                       bool is_link);
-/// Whether that read is to be repeated for as long as replicas may lag.
+/// Whether that read is to be repeated for as long as replicas may lag, if no fault is in force.
 [[nodiscard]] bool needs_whole_lag(ScriptEntry::Await how, const History& history);
 
 /// Repeats the last recorded call of a table, if it is a read, until it shows the latest write or

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -64,6 +65,10 @@ class NetworkDriver {
   /// Whether the run has ended because the messages that faults held back have filled the queue.
   [[nodiscard]] bool has_backlog() const {
     return report_.storm && report_.has_full_queue && has_held_;
+  }
+  /// Whether every node is running and every link works.
+  [[nodiscard]] bool is_healed() const {
+    return (down_ | paused_) == 0 && std::ranges::count(is_faulty_, true) == 0;
   }
   /// That of a request, if the adapter has exited or hung.
   [[nodiscard]] const std::optional<Error>& error() const { return error_; }

@@ -134,7 +134,7 @@ void NetworkEnding::await_write(const ScriptEntry& entry) {
   set_limits(0);
   // One write without an effect is enough to report, and read-your-writes needs no wait for that.
   const bool is_lag = !has_outlasted_lag_ && !driver_.contract().reads_own_writes &&
-                      needs_whole_lag(entry.awaits, driver_.history());
+                      driver_.is_healed() && needs_whole_lag(entry.awaits, driver_.history());
   for (const std::int64_t began = now(); now() - began < (is_lag ? limit_ms_ : 8 * first_pause_);) {
     driver_.retract_from(calls().size() - 1);
     driver_.idle(1 + (now() - began) / 2);
