@@ -156,8 +156,10 @@ class Matrix(ProgramTest):
     def test_each_cell_breaks_or_is_listed(self) -> None:
         for cell in self.cells():
             with self.subTest(" ".join(cell)):
-                # A campaign ends at its first failure, which mostly comes within ten runs.
-                outcome, said = self.outcome(cell, [cell.row], 600 if cell.expected() == "breaks" else 20)
+                # A campaign ends at its first failure, which mostly comes within ten runs. Long faults leave out `reopen` and
+                # `begin`, so there only the targeted runs at the end call those.
+                runs = 8 if cell.column.startswith("cluster") else 600 if cell.expected() == "breaks" else 20
+                outcome, said = self.outcome(cell, [cell.row], runs)
                 self.assertEqual(outcome, cell.expected(), said)
 
     def test_no_control_breaks(self) -> None:
