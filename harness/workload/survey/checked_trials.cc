@@ -117,6 +117,10 @@ void try_all_reads(const ApiMenu& menu, const Variety& variety, const Plan& empt
           return tour.is_further_read(method);
         };
         if (std::ranges::none_of(menu.methods, reads)) return;
+        // The moves of a cursor need a row on each side.
+        const std::vector<Datum>& plain = families.front().keys;
+        if (menu_has(menu, ApiVerb::kCursor) && plain.size() > 2)
+          tour.add_reads_of({plain[1], plain[0], plain[2]}, {});
         for (const Datum& value : menu.pools.unusual_values) {
           if (variety.values && !value.is_null())
             tour.add_reads_of({families.front().keys.front()}, value);
