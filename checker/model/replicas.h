@@ -36,8 +36,8 @@ namespace causalcheck::model {
 struct ReadFit {
   bool is_possible = false;
   std::optional<std::size_t> ruled_out{};
-  std::size_t hops =
-      0;  // by which the reader knows that; the farthest is the likeliest to be missed
+  /// The length of the chain by which the reader knows that. The longest most likely broke.
+  std::size_t hops = 0;
 };
 
 /// Why `counted` is impossible: a write that `fit_of` rules out, and that would have moved the

@@ -60,8 +60,8 @@ bool lacks_latest_write(const History& history, const model::Contract& contract,
          (is_link && std::ranges::any_of(last.misses, [&](std::size_t i) { return lacks({i}); }));
 }
 
-// Without a claim of convergence, no time says that the replicas agree. And a
-// write that has had no effect only once may have lost a race, which is not worth the whole lag.
+// Without a claim of convergence, no time says that the replicas agree. And a write that has had no
+// effect only once may have lost a race, which is not worth the whole lag.
 bool needs_whole_lag(ScriptEntry::Await how, const History& history) {
   return how == ScriptEntry::Await::kLag && is_claimed(history.declared, Guarantee::kConvergence) &&
          has_waited_in_vain(history.api_calls);
