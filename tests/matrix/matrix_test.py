@@ -158,7 +158,8 @@ class Matrix(ProgramTest):
             with self.subTest(" ".join(cell)):
                 # A campaign ends at its first failure, which mostly comes within ten runs. Long faults leave out `reopen` and
                 # `begin`, so there only the targeted runs at the end call those.
-                runs = 8 if cell.column.startswith("cluster") else 600 if cell.expected() == "breaks" else 20
+                has_long_faults = cell.column.startswith("cluster") and cell.column != "cluster/none"
+                runs = 8 if has_long_faults else 600 if cell.expected() == "breaks" else 20
                 outcome, said = self.outcome(cell, [cell.row], runs)
                 self.assertEqual(outcome, cell.expected(), said)
 
