@@ -114,8 +114,11 @@ class WatchJudge {
         if (promises("atomic") && is_torn_from(change, event)) return false;
       }
       for (const ApiCall& call : table_.calls) {
+        const auto is_earlier_fault = [&call](const ApiCall& other) {
+          return other.reply.is_unknown() && !precedes(call, other);
+        };
         if (!call.reply.result["timed_out"].is_true() || !precedes(*change.call, call) ||
-            table_.has_unanswered())
+            std::ranges::any_of(table_.calls, is_earlier_fault))
           continue;
         if (promises("complete") && !has_come) return false;
         const bool ends_with_latest =
