@@ -352,7 +352,7 @@ causalcheck_add_library(
     store/node_context.h
     store/nodes/node_life.cc store/nodes/node_life.h
     store/nodes/node_network.cc store/nodes/node_network.h
-    store/nodes/turn_queue.h
+    store/nodes/node_event_queue.h
     store/table/open_store.cc store/table/open_store.h
     store/table/burst_threads.cc store/table/burst_threads.h
     store/table/kept_results.cc store/table/kept_results.h

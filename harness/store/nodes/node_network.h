@@ -10,8 +10,8 @@
 
 #include "harness/store/network_steps.h"
 #include "harness/store/node_context.h"
+#include "harness/store/nodes/node_event_queue.h"
 #include "harness/store/nodes/node_life.h"
-#include "harness/store/nodes/turn_queue.h"
 
 namespace causalcheck {
 
@@ -44,7 +44,7 @@ class NodeNetwork {
     std::shared_ptr<const void> message{};
     std::shared_ptr<NodeTimer> timer{};
   };
-  using Turn = TurnQueue::Turn;  // its event is an index into `events_`
+  using Turn = NodeEventQueue::Turn;  // its event is an index into `events_`
   struct Link {
     std::optional<NetworkStep> rule{};
     bool has_hit = false;
@@ -135,7 +135,7 @@ class NodeNetwork {
   std::deque<NodeLife> lives_{};
   std::vector<Node> nodes_;
   std::vector<Link> links_;
-  TurnQueue queue_{};
+  NodeEventQueue queue_{};
   std::vector<Event> events_{};
   std::vector<std::size_t> free_events_{};
   std::deque<Call> calls_{};

@@ -10,7 +10,7 @@
 namespace causalcheck {
 
 /// The order in which the events of a set of nodes run.
-class TurnQueue {
+class NodeEventQueue {
  public:
   struct Turn {
     std::int64_t due = 0;
