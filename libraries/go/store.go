@@ -146,7 +146,7 @@ func (s *store) callHandle(c call, h *handle) (any, error) {
 	if table[c.method] == nil || ((c.method == "next" || c.method == "prev") && !h.hasPosition) {
 		return nil, errSkipped
 	}
-	if c.method == "commit" || c.method == "rollback" {
+	if verb := verbOf(c.method); verb == "commit" || verb == "rollback" {
 		h.methods = nil
 	}
 	result, err := s.callTable(c, table)

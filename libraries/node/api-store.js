@@ -218,13 +218,13 @@ class OpenStore {
 
   /** @param {string} client @param {string} method @param {string} returns @param {any[]} args @param {number} number @param {number} [made] */
   #callHandle(client, method, returns, args, number, made) {
-    const handle = this.#handles.get(number);
-    if (!handle || ((method === 'next' || method === 'prev') && !handle.canMove)) return SKIPPED;
-    if (handle.isMessage || method === 'close' || method === 'commit' || method === 'rollback') this.#handles.delete(number);
+    const handle = this.#handles.get(number), [verb] = partsOf(method);
+    if (!handle || ((verb === 'next' || verb === 'prev') && !handle.canMove)) return SKIPPED;
+    if (handle.isMessage || method === 'close' || verb === 'commit' || verb === 'rollback') this.#handles.delete(number);
     if (handle.isMessage) return after(this.tableFor(client, null), (table) => this.#callTable(table, method, returns, [handle.target]));
     if (method === 'close') return after(release(handle), () => null);
     if (method === 'invariant.$ways') return waysOf(handle.target);
-    const moves = method === 'next' || method === 'prev' || method === 'seek';
+    const moves = verb === 'next' || verb === 'prev' || verb === 'seek';
     if (!moves || !functionOf(handle.target, method)) return this.#callTable(handle.target, method, returns, args, made);
     handle.canMove = false;  // a cursor without a place must not be moved
     return after(this.#callTable(handle.target, method, returns, args), (row) => {

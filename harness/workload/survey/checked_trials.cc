@@ -18,7 +18,7 @@ namespace causalcheck {
 namespace {
 
 const History* run_tour(const ApiMenu& menu, TrialScript& script, TrialScript::Length length,
-                        const std::function<void(TourDraws&)>& write) {
+                        const std::function<void(TourDraws&)>& write, std::size_t way = 0) {
   if (!menu_has(menu, ApiVerb::kPut) || !menu_has(menu, ApiVerb::kGet)) return nullptr;
   ShapeDraws draws(0);
   ArgumentDraws arguments(draws, menu.offer, menu.pools);
@@ -26,6 +26,8 @@ const History* run_tour(const ApiMenu& menu, TrialScript& script, TrialScript::L
   script.begin();
   TourDraws tour(draws, arguments, menu, script.plan().script);
   write(tour);
+  choose_ways_of_handles(menu, script.plan().script,
+                         [way](std::size_t count) { return way % count; });
   return script.run(length);
 }
 
@@ -42,19 +44,36 @@ const ApiCall* first_refused_step(const History* history) {
              : nullptr;
 }
 
-/// The names of the ways of the table that `opener` returns. Null if the library does not tell.
-Datum ways_of_handle(const Invocation& opener, const ApiMenu& menu, TrialScript& script) {
+/// The names of the ways of the handle that the last of `openers` returns. Each of those is called
+/// on the one before it. Null if the library does not tell.
+Datum survey_ways(const std::vector<Invocation>& openers, ApiMenu& menu, TrialScript& script) {
   if (!menu.offer.nests_handles) return {};
-  const Datum handle = Datum::of_number(1);
   script.begin();
-  script.add({.verb = opener.verb, .way = opener.way, .handle = 1}, {});
+  std::string path;
+  Datum handle;
+  std::uint32_t open = 0;
+  for (const Invocation& opener : openers) {
+    script.add({.verb = opener.verb, .way = opener.way, .on = handle, .handle = ++open},
+               std::vector(row_of(opener.verb).argument_count(), Datum::of_object({})));
+    handle = Datum::of_number(open);
+    path = handle_path(path, opener);
+  }
   script.add({.verb = ApiVerb::kInvariant, .way = kListWays, .on = handle}, {});
-  script.add({.verb = ApiVerb::kClose, .on = handle}, {});
+  for (; open > 0; --open) script.add({.verb = ApiVerb::kClose, .on = Datum::of_number(open)}, {});
   const History* const history = script.run();
   if (history == nullptr) return {};
   const auto listing = std::ranges::find_if(
       history->api_calls, [](const ApiCall& call) { return call.invocation.way == kListWays; });
-  return listing == history->api_calls.end() ? Datum() : listing->reply.result;
+  if (listing == history->api_calls.end()) return {};
+  std::vector<Invocation> ways;
+  for (const Datum& name : listing->reply.result.items()) {
+    const std::optional<Invocation> way = invocation_of(name.text());
+    if (way && (ends_transaction(way->verb) || row_of(way->verb).group == ApiGroup::kMove))
+      ways.push_back(*way);
+  }
+  if (std::ranges::any_of(ways, [](const Invocation& one) { return !one.way.empty(); }))
+    menu.ways_of_handles[path] = std::move(ways);
+  return listing->reply.result;
 }
 
 bool erase_method(std::vector<Invocation>& methods, const Invocation& call) {
@@ -68,42 +87,69 @@ void check_tour(const History* history, const TrialScript& script, Trials& trial
     trials.findings.push_back(*std::move(finding));
 }
 
+void survey_table(const Invocation& opener, ApiMenu& menu, TrialScript& script, Trials& trials) {
+  std::vector<Invocation>& methods = menu.methods_of_handles[opener.method()] =
+      possible_methods_of(opener, menu, survey_ways({opener}, menu, script));
+  const auto run = [&] {
+    return run_tour(menu, script, TrialScript::Length::kWhole,
+                    [&](TourDraws& tour) { tour.add_handle(opener); });
+  };
+  const History* history = run();
+  // An error may end the transaction, so the other verbs get a new one.
+  while (const ApiCall* const refused = first_refused_step(history)) {
+    if (!erase_method(methods, refused->invocation)) break;
+    // No store promises nested transactions.
+    if (refused->invocation.verb != ApiVerb::kTransact)
+      note_gap(menu.pools.left_out, Gap::kRefusedStep, refused->invocation.method(),
+               failed_call_text(*refused));
+    history = run();
+  }
+  std::erase_if(methods, [](const Invocation& method) { return needs_clock(method.verb); });
+  if (history == nullptr) return;
+  bool is_open = false;
+  for (const ApiCall& call : history->api_calls) {
+    const ApiVerb verb = call.invocation.verb;
+    if (verb == opener.verb) is_open = call.reply.is_ok();
+    if (!is_open || !call.invocation.on.is_number()) continue;
+    if (call.reply.status == ApiReply::Status::kSkipped) {
+      erase_method(methods, call.invocation);
+    } else if (needs_clock(verb)) {
+      note_gap(menu.pools.left_out, Gap::kExpiryInHandle, opener.method());
+    }
+  }
+  check_tour(run(), script, trials);
+  for (const Invocation& method : methods) {
+    if (row_of(method.verb).opens_handle()) survey_ways({opener, method}, menu, script);
+  }
+}
+
+/// Random scripts may miss one of the ways of a commit, a rollback or a move.
+void try_all_ways(const Invocation& opener, const ApiMenu& menu, TrialScript& script,
+                  Trials& trials) {
+  std::size_t most = 0;
+  for (const auto& [path, ways] : menu.ways_of_handles) {
+    if (!path.starts_with(opener.method())) continue;
+    for (const Invocation& way : ways)
+      most = std::max<std::size_t>(most, std::ranges::count(ways, way.verb, &Invocation::verb));
+  }
+  const auto write = [&](TourDraws& tour) {
+    tour.add_endings_and_moves(opener, menu.pools.families.front().keys);
+  };
+  for (std::size_t way = 0; way < most; ++way)
+    check_tour(run_tour(menu, script, TrialScript::Length::kWhole, write, way), script, trials);
+}
+
 }  // namespace
 
 void survey_handles(ApiMenu& menu, const Plan& empty, Trials& trials) {
   TrialScript script(menu, empty, trials);
   for (const Invocation& opener : menu.methods) {
-    if (!opens_table(opener.verb)) continue;
-    std::vector<Invocation>& methods = menu.methods_of_handles[opener.method()] =
-        possible_methods_of(opener, menu, ways_of_handle(opener, menu, script));
-    const auto run = [&] {
-      return run_tour(menu, script, TrialScript::Length::kWhole,
-                      [&](TourDraws& tour) { tour.add_handle(opener); });
-    };
-    const History* history = run();
-    // An error may end the transaction, so the other verbs get a new one.
-    while (const ApiCall* const refused = first_refused_step(history)) {
-      if (!erase_method(methods, refused->invocation)) break;
-      // No store promises nested transactions.
-      if (refused->invocation.verb != ApiVerb::kTransact)
-        note_gap(menu.pools.left_out, Gap::kRefusedStep, refused->invocation.method(),
-                 failed_call_text(*refused));
-      history = run();
+    if (opens_table(opener.verb)) {
+      survey_table(opener, menu, script, trials);
+    } else if (row_of(opener.verb).group == ApiGroup::kView) {
+      survey_ways({opener}, menu, script);
     }
-    std::erase_if(methods, [](const Invocation& method) { return needs_clock(method.verb); });
-    if (history == nullptr) continue;
-    bool is_open = false;
-    for (const ApiCall& call : history->api_calls) {
-      const ApiVerb verb = call.invocation.verb;
-      if (verb == opener.verb) is_open = call.reply.is_ok();
-      if (!is_open || !call.invocation.on.is_number()) continue;
-      if (call.reply.status == ApiReply::Status::kSkipped) {
-        erase_method(methods, call.invocation);
-      } else if (needs_clock(verb)) {
-        note_gap(menu.pools.left_out, Gap::kExpiryInHandle, opener.method());
-      }
-    }
-    check_tour(run(), script, trials);
+    try_all_ways(opener, menu, script, trials);
   }
 }
 

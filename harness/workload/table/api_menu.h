@@ -30,6 +30,8 @@ struct ApiMenu {
   Pools pools{};
   NetworkPace network{};
   std::map<std::string, std::vector<Invocation>> methods_of_handles{};  // by their opener
+  /// The ways of commit, rollback and cursor moves, by `handle_path`. Only where one has a name.
+  std::map<std::string, std::vector<Invocation>> ways_of_handles{};
 };
 
 /// The menu of a valid `offer`, for a store that is checked against `declared`.

@@ -17,6 +17,7 @@
 #include "harness/workload/table/damage_draws.h"
 #include "harness/workload/table/effect_draws.h"
 #include "harness/workload/table/fault_draws.h"
+#include "harness/workload/table/handle_draws.h"
 #include "harness/workload/table/life_draws.h"
 #include "harness/workload/table/maelstrom_draws.h"
 #include "harness/workload/table/method_draws.h"
@@ -588,6 +589,8 @@ std::size_t draw_api_script(const PlanOptions& options, const ApiMenu& menu, Pla
       menu.offer.network ? take_network_faults(options, menu, plan) : FaultSet();
   ApiScriptMaker maker(options, menu, plan, of_network);
   maker.make(kind);
+  ShapeDraws ways(split_mix(plan.seed) + 33);
+  choose_ways_of_handles(menu, plan.script, [&](std::size_t count) { return ways.below(count); });
   if (plan.script.empty()) {
     plan.script.push_back({.verb = Verb::kInvoke, .invocation = {ApiVerb::kClose}});
   }

@@ -1,7 +1,9 @@
 #include "harness/workload/table/handle_draws.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
+#include <string_view>
 #include <utility>
 
 #include "harness/workload/table/arguments.h"
@@ -32,6 +34,27 @@ std::vector<Invocation> methods_of_handle(const Invocation& opener, const ApiMen
   std::vector<Invocation> methods = possible_methods_of(opener, menu);
   std::erase_if(methods, [](const Invocation& method) { return needs_clock(method.verb); });
   return methods;
+}
+
+std::string handle_path(const std::string& of_parent, const Invocation& opener) {
+  return of_parent.empty() ? opener.method() : of_parent + '/' + opener.method();
+}
+
+void choose_ways_of_handles(const ApiMenu& menu, CallScript& script,
+                            const std::function<std::size_t(std::size_t)>& choose) {
+  if (menu.ways_of_handles.empty()) return;
+  std::map<Datum, std::string> paths;
+  for (ScriptEntry& entry : script) {
+    Invocation& call = entry.invocation;
+    const std::string& path = paths[call.on];
+    if (call.handle != 0) paths[Datum::of_number(call.handle)] = handle_path(path, call);
+    const auto known = menu.ways_of_handles.find(path);
+    if (known == menu.ways_of_handles.end()) continue;
+    std::vector<std::string_view> ways;
+    for (const Invocation& method : known->second)
+      if (method.verb == call.verb) ways.emplace_back(method.way);
+    if (!ways.empty()) call.way = ways[choose(ways.size())];
+  }
 }
 
 HandleDraws::HandleDraws(const ScriptEntry& opener, const ApiMenu& menu, ShapeDraws& draws,

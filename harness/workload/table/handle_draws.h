@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,14 @@ namespace causalcheck {
 /// Those that it does list, as far as the survey knows, and that the model can check there.
 [[nodiscard]] std::vector<Invocation> methods_of_handle(const Invocation& opener,
                                                         const ApiMenu& menu);
+
+/// Such as "begin", or "begin/cursor" for a cursor of a transaction.
+[[nodiscard]] std::string handle_path(const std::string& of_parent, const Invocation& opener);
+
+/// Gives each commit, rollback and cursor move of `script` one of its ways. `choose` gets their
+/// number, and returns a place among them.
+void choose_ways_of_handles(const ApiMenu& menu, CallScript& script,
+                            const std::function<std::size_t(std::size_t)>& choose);
 
 /// Appends random calls of one handle to a script. They keep to model::TransactionRule.
 class HandleDraws {

@@ -134,6 +134,14 @@ void TourDraws::add_handle(const Invocation& opener) {
   visit(opener, key, {});
 }
 
+void TourDraws::add_endings_and_moves(const Invocation& opener, const std::vector<Datum>& keys) {
+  for (const bool commits : {false, true}) {
+    const Datum value = arguments_.value();
+    for (std::size_t i = 0; i < 3; ++i) add_if_offered(ApiVerb::kPut, {keys.at(i), value});
+    visit(opener, keys[1], commits ? value : Datum());
+  }
+}
+
 void TourDraws::use_handle(const Invocation& opener, const Datum& key, const Datum& held) {
   using enum ApiVerb;
   const ApiVerb opened_by = opener.verb;

@@ -17,7 +17,7 @@ class TourDraws {
   TourDraws(ShapeDraws& draws, ArgumentDraws& arguments, const ApiMenu& menu, CallScript& script)
       : draws_(draws), arguments_(arguments), menu_(menu), script_(script) {}
 
-  // These seven need put and get.
+  // These eight need put and get.
 
   /// Calls each method on a key without a value and on one with a value, and reads the key back.
   void add_map();
@@ -28,6 +28,8 @@ class TourDraws {
   void add_watches();
   /// Calls each verb of a transaction or snapshot, and commits nothing.
   void add_handle(const Invocation& opener);
+  /// Rolls a transaction back and commits one, or moves a cursor among three `keys`.
+  void add_endings_and_moves(const Invocation& opener, const std::vector<Datum>& keys);
   /// Puts `value` to `keys`, or plain values if it is null, and reads them in every further way.
   void add_reads_of(const std::vector<Datum>& keys, const Datum& value);
   /// Whether `method` of the menu reads values, and the survey of limits has not tried it on all

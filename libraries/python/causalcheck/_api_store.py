@@ -359,17 +359,17 @@ class OpenStore:
         return {"next": lambda: next(iterator, None), "close": getattr(iterator, "close", None)}
 
     async def call_handle(self, client: str, method: str, returns: str, arguments: list[Any], number: int, made: int = 0) -> Any:
-        handle = self.handles.get(number)
-        if handle is None or (method in ("next", "prev") and not handle.can_move):
+        handle, verb = self.handles.get(number), _parts(method)[0]
+        if handle is None or (verb in ("next", "prev") and not handle.can_move):
             return SKIPPED
-        if handle.is_message or method in ("close", "commit", "rollback"):
+        if handle.is_message or verb in ("close", "commit", "rollback"):
             del self.handles[number]
         if handle.is_message:
             return await self.call_table(await self.table_for(client, None), method, returns, [handle.target[1]])
         if method == "invariant.$ways":
             verbs = handle.target if type(handle.target) is dict else {}
             return [f"{camel_case(verb)}.{way}" for verb, ways in verbs.items() if type(ways) is dict for way in ways]
-        if method not in ("next", "prev", "seek") or function_of(handle.target, method) is None:
+        if verb not in ("next", "prev", "seek") or function_of(handle.target, method) is None:
             return await self.call_table(handle.target, handle.ending if method == "close" else method, returns, arguments, made)
         handle.can_move = False  # a cursor without a place must not be moved
         row = await self.call_table(handle.target, method, returns, arguments)

@@ -74,9 +74,9 @@ impl Handle {
     fn call(&mut self, call: &Call, store: &Store) -> Result<Value> {
         match call.method {
             "close" | "rollback" => self.table.take().ok_or_else(skipped)?.release().map(Value::from),
-            "commit" => self.table.take().ok_or_else(skipped)?.value("commit", &[]),
+            method if matches!(verb_of(method), "commit" | "rollback") => self.table.take().ok_or_else(skipped)?.value(method, &[]),
             "invariant.$ways" => self.table.as_ref().map(Methods::verbs).ok_or_else(skipped),
-            "next" | "prev" if !self.has_position => Err(skipped()),
+            method if matches!(verb_of(method), "next" | "prev") && !self.has_position => Err(skipped()),
             method => {
                 let table = self.table.as_ref().filter(|table| table.has(method)).ok_or_else(skipped)?;
                 let result = table.start(method, call.arguments, call.attempt).and_then(|reply| store.keep(call, reply));
