@@ -228,8 +228,8 @@ class Adapters(ApiTest):
                  "const map = new Map(fs.readFileSync(log, {flag: 'a+'}).toString().split('\\n').slice(0, -1).map((line) => JSON.parse(line))); "
                  "fs.writeFileSync(lock, ''); return {get: (k) => map.get(k), close: () => fs.rmSync(lock), invariant: () => %s, "
                  "put(k, v) { isTorn = false; fs.appendFileSync(log, JSON.stringify([k, v]) + '\\n'); map.set(k, v); }}; }")
-        for seed in 1, 4:
-            fuzz = f"causalcheck fuzz 'exec:node adapter.js' --faults crash --vary keys --events 8 --seed {seed} --runs 1 {FIND_ONLY}"
+        for seed, faults in (1, "crash"), (4, "crash"), (4, "crash,corruption"):
+            fuzz = f"causalcheck fuzz 'exec:node adapter.js' --faults {faults} --vary keys --events 8 --seed {seed} --runs 1 {FIND_ONLY}"
             self.adapter(store % "true", "{folder: true}")
             self.sh(fuzz)
             self.adapter(store % "!isTorn", "{folder: true}")

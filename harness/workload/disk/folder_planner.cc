@@ -258,8 +258,7 @@ bool FolderPlanner::begin_round(Plan& plan) {
     plan.store = menu_->contract.is_owned ? StoreNeed::kDisposable : StoreNeed::kAny;
     // The images are judged by the claims of the run, and corruption would waive most of those.
     if (!(armed & kCrashes).empty()) armed = armed & kCrashes;
-    // A store need not be sound after its files were damaged.
-    if (!kinds_of_round().contains(FaultKind::kCorruption)) add_invariants(*menu_, script_.reads);
+    add_invariants(*menu_, script_.reads);
   }
   use_script(script_.whole(), armed, plan);
   stage_ = Stage::kRecords;
@@ -361,9 +360,14 @@ Result<std::optional<std::size_t>> FolderPlanner::find_suspect(
     if (worst == ImageFlaw::kFailure || is_stopped() || std::chrono::steady_clock::now() > until)
       break;
     const std::size_t image = cases_[cases.front()].image;
+    const auto is_damaged = [&](std::size_t i) { return cases_[i].kind == FaultKind::kCorruption; };
+    const auto reads =
+        std::span(judge.reads())
+            .first(judge.reads().size() -
+                   (std::ranges::any_of(cases, is_damaged) ? script_.invariants() : 0));
     std::string refusal;
     for (const bool in_new_process : {false, true}) {
-      const Result<ImageReading> reading = disk_.read_image(image, judge.reads(), in_new_process);
+      const Result<ImageReading> reading = disk_.read_image(image, reads, in_new_process);
       if (reading.has_error()) return reading.error();
       may_be_closed = may_be_closed || in_new_process || reading->has_error;
       if (!in_new_process) refusal = reading->refusal;

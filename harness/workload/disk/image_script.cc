@@ -128,6 +128,7 @@ CallScript ImageScript::up_to(const ImageCase& fault) const {
   script.back().faults = {{fault.kind}};
   script.back().draws = fault.draws;
   script.insert(script.end(), reads.begin(), reads.end());
+  if (fault.kind == FaultKind::kCorruption) script.resize(script.size() - invariants());
   return script;
 }
 
@@ -141,6 +142,11 @@ CallScript ImageScript::continued_after(const ImageCase& fault) const {
   more.push_back({.kind = ScriptEntry::Kind::kFault, .faults = {{fault.kind}}});
   script.insert(script.end() - std::ssize(reads), more.begin(), more.end());
   return script;
+}
+
+std::size_t ImageScript::invariants() const {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      reads, [](const ScriptEntry& read) { return read.invocation.verb == ApiVerb::kInvariant; }));
 }
 
 bool ImageScript::only_reads() const { return !is_of_api(reads) || settle_in(reads) == 0; }
