@@ -244,11 +244,19 @@ class NetworkDraws : NetworkEntries {
       add_change({.fault = FaultKind::kDelay,
                   .ms = static_cast<std::int32_t>(draws_.between(1, pace_.failover_ms / 3))},
                  false);
+    if (has(FaultKind::kPartition) && nodes_ > 2 && draws_.one_in(2)) add_bridge();
     gap_ = 2 * pace_.failover_ms;
     add({.kind = ScriptEntry::Kind::kNetwork,
          .change = {FaultKind::kCrash, kAllNodes, bit_of(victim_)},
          .timing = {.trigger = NetworkTiming::Trigger::kSend, .node = victim_, .count = 1}});
     ++faults_since_heal_;
+  }
+
+  /// Splits the other nodes into halves, so that the victim belongs to two majorities.
+  void add_bridge() {
+    NodeMask half = 0;
+    for (std::uint32_t i = 1; i <= nodes_ / 2; ++i) half |= bit_of((victim_ + i) % nodes_);
+    add_change({FaultKind::kPartition, half, all_but(half | bit_of(victim_)), true}, false);
   }
 
   void await_failover() { gap_ = draws_.one_in(4) ? 0 : draws_.below(2 * pace_.failover_ms + 1); }
