@@ -451,6 +451,7 @@ causalcheck_add_library(
     workload/table/network/network_offer.cc workload/table/network/network_offer.h
     workload/table/probing_calls.cc workload/table/probing_calls.h
     workload/table/offer.cc workload/table/offer.h
+    workload/table/option_draws.cc workload/table/option_draws.h
     workload/table/plain_calls.cc workload/table/plain_calls.h
     workload/table/pools.cc workload/table/pools.h
     workload/table/revisions.cc workload/table/revisions.h

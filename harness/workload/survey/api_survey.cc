@@ -15,6 +15,7 @@
 #include "harness/workload/survey/checked_trials.h"
 #include "harness/workload/survey/network_pace.h"
 #include "harness/workload/table/gap_table.h"
+#include "harness/workload/table/option_draws.h"
 #include "harness/workload/table/run_kinds.h"
 
 namespace causalcheck {

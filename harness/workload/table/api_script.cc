@@ -554,20 +554,6 @@ class ApiScriptMaker {
 
 }  // namespace
 
-void draw_options(const TableOffer& offer, Plan& plan, KindOfRun kind) {
-  ShapeDraws draws(split_mix(plan.seed) + 10);
-  const std::uint32_t of_four = draws.one_of<8>({0, 2, 4, 4, 4, 4, 4, 4});
-  const std::optional<Aim> aim = aim_of(plan.seed);
-  const bool takes_turns = aim && aim->goal == Aim::Goal::kOptions;
-  if (aim && aim->attempt == 0 && !takes_turns) return;
-  for (const auto& [name, choices] : offer.options.members()) {
-    const auto count = static_cast<std::uint32_t>(choices.items().size());
-    const std::uint32_t choice = takes_turns ? (aim->attempt + 1) % count : draws.below(count);
-    if ((takes_turns || draws.between(1, 4) <= of_four) && choice != 0) plan.options[name] = choice;
-  }
-  if (kind == KindOfRun::kLife || kind == KindOfRun::kBurst) draw_small_options(offer, plan);
-}
-
 std::size_t draw_api_script(const PlanOptions& options, const ApiMenu& menu, Plan& plan,
                             KindOfRun kind) {
   // A new process has the real clock again, so expiry needs some runs without restarts.

@@ -7,8 +7,6 @@
 
 namespace causalcheck {
 
-/// Draws the store's own options into `plan`.
-void draw_options(const TableOffer& offer, Plan& plan, KindOfRun kind);
 /// Gives `plan` a script of calls from `menu`, with faults of the kinds that it has armed.
 /// Returns the number of keys that the script draws from.
 std::size_t draw_api_script(const PlanOptions& options, const ApiMenu& menu, Plan& plan,

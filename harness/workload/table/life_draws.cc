@@ -487,19 +487,6 @@ std::uint32_t life_scale_of(std::uint64_t seed) {
   return number % 256 == 0 ? 3 : number % 64 == 0 ? 2 : number % 8 == 0 ? 1 : 0;
 }
 
-void draw_small_options(const TableOffer& offer, Plan& plan) {
-  ShapeDraws draws(split_mix(plan.seed) + 13);
-  if (draws.one_in(4)) return;
-  for (const auto& [name, choices] : offer.options.members()) {
-    // Zero and less often stand for "no limit".
-    const auto size = [](const Datum& one) { return std::pair(one.number() <= 0, one.number()); };
-    const auto least = std::ranges::min_element(choices.items(), {}, size);
-    if (least->number() <= 0 || draws.one_in(6)) continue;
-    plan.options[name] = static_cast<std::uint32_t>(least - choices.items().begin());
-    if (plan.options[name] == 0) plan.options.erase(name);
-  }
-}
-
 void add_life(const ScriptDraws& with, const Variety& variety) { life::Life(with).add(variety); }
 
 }  // namespace causalcheck

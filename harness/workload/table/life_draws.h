@@ -18,9 +18,6 @@ inline constexpr std::uint32_t kLifeScaleMax = 3;
 /// From 0 to kLifeScaleMax. Each scale has five times the keys of the one before, and is rarer.
 [[nodiscard]] std::uint32_t life_scale_of(std::uint64_t seed);
 
-/// Makes the numeric options of `plan` mostly the smallest ones, all at once.
-void draw_small_options(const TableOffer& offer, Plan& plan);
-
 /// What writes the script of one run. `menu` has put and get.
 struct ScriptDraws {
   ShapeDraws& draws;
