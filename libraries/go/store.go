@@ -92,8 +92,14 @@ func (s *store) closeWhileBusy(method string) error {
 	return s.root.methods.release()
 }
 
+// listWays asks for the names of the methods of a handle, connection or namespace.
+const listWays = "invariant.$ways"
+
 // callTable keeps the handle or message that the call returns.
 func (s *store) callTable(c call, table methods) (any, error) {
+	if c.method == listWays {
+		return mapped(table.verbs(), func(name string) any { return name }), nil
+	}
 	result, err := table.call(c.method, c.args...)
 	if err != nil {
 		return nil, err
@@ -140,10 +146,7 @@ func (s *store) callHandle(c call, h *handle) (any, error) {
 		h.methods = nil
 		return nil, table.release()
 	}
-	if c.method == "invariant.$ways" {
-		return mapped(table.verbs(), func(name string) any { return name }), nil
-	}
-	if table[c.method] == nil || ((c.method == "next" || c.method == "prev") && !h.hasPosition) {
+	if (table[c.method] == nil && c.method != listWays) || ((c.method == "next" || c.method == "prev") && !h.hasPosition) {
 		return nil, errSkipped
 	}
 	if verb := verbOf(c.method); verb == "commit" || verb == "rollback" {

@@ -44,10 +44,13 @@ function functionOf(table, method) {
   return way !== undefined ? ways[way] : Object.values(ways)[0];
 }
 
-/** Such as "get.peek". A library's own object may have getters, which must not run. @param {Table | undefined} table */
+/** Such as "put" and "get.peek". A library's own object may have getters, which must not run. @param {Table | undefined} table */
 function waysOf(table) {
-  return Object.entries(Object.getOwnPropertyDescriptors(table ?? {})).flatMap(([verb, {value}]) =>
-    (value?.constructor?.name === 'Object' ? Object.keys(value).filter((way) => typeof value[way] === 'function').map((way) => `${verb}.${way}`) : []));
+  const isPlain = (/** @type {unknown} */ value) => value?.constructor?.name === 'Object';
+  return Object.entries(Object.getOwnPropertyDescriptors(table ?? {})).flatMap(([verb, {value}]) => {
+    if (isPlain(value)) return Object.keys(value).filter((way) => typeof value[way] === 'function').map((way) => `${verb}.${way}`);
+    return typeof value === 'function' && isPlain(table) ? [verb] : [];
+  });
 }
 
 /** A cursor that only goes on. @param {any} iterable */
@@ -171,6 +174,7 @@ class OpenStore {
 
   /** @param {Table} table @param {string} method @param {string} returns @param {any[]} args @param {number} [handle] */
   #callTable(table, method, returns, args, handle) {
+    if (method === 'invariant.$ways') return waysOf(table);
     const called = functionOf(table, method);
     if (!called || method === 'close') return SKIPPED;
     const result = called.apply(table, args);
@@ -223,7 +227,6 @@ class OpenStore {
     if (handle.isMessage || method === 'close' || verb === 'commit' || verb === 'rollback') this.#handles.delete(number);
     if (handle.isMessage) return after(this.tableFor(client, null), (table) => this.#callTable(table, method, returns, [handle.target]));
     if (method === 'close') return after(release(handle), () => null);
-    if (method === 'invariant.$ways') return waysOf(handle.target);
     const moves = verb === 'next' || verb === 'prev' || verb === 'seek';
     if (!moves || !functionOf(handle.target, method)) return this.#callTable(handle.target, method, returns, args, made);
     handle.canMove = false;  // a cursor without a place must not be moved

@@ -314,6 +314,7 @@ std::optional<Datum> OpenApiStore::reconnect(const std::string& client, const st
 }
 
 std::optional<Datum> OpenApiStore::on_table(const ApiTable& table, const Invocation& call) {
+  if (call.way == kListWays) return Datum::of_list(methods_listed_by(table));
   Handle made;
   if (const auto* const open = function_for(table.opens, call, table.order)) {
     made = {std::make_shared<ApiTable>((*open)(call.arguments.items())),
@@ -357,7 +358,6 @@ std::optional<Datum> OpenApiStore::on_handle(const Invocation& call, ClientId cl
   if (handle.table == nullptr) {
     return on_table(*table_of({}, client), {call.verb, call.way, Datum::of_list({handle.message})});
   }
-  if (call.way == kListWays) return Datum::of_list(methods_listed_by(*handle.table));
   const bool steps = call.verb == ApiVerb::kNext || call.verb == ApiVerb::kPrev;
   if (steps && !handle.can_move) return std::nullopt;
   const bool moves =

@@ -1,8 +1,11 @@
 #include "harness/workload/survey/checked_trials.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <functional>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -12,6 +15,7 @@
 #include "harness/workload/table/call_draws.h"
 #include "harness/workload/table/gap_table.h"
 #include "harness/workload/table/handle_draws.h"
+#include "harness/workload/table/offer.h"
 #include "harness/workload/table/tour_draws.h"
 
 namespace causalcheck {
@@ -44,9 +48,42 @@ const ApiCall* first_refused_step(const History* history) {
              : nullptr;
 }
 
-/// The names of the ways of the handle that the last of `openers` returns. Each of those is called
-/// on the one before it. Null if the library does not tell.
-Datum survey_ways(const std::vector<Invocation>& openers, ApiMenu& menu, TrialScript& script) {
+/// Runs `script`, and returns the methods that its call of kListWays names.
+std::vector<Invocation> run_listing(TrialScript& script) {
+  const History* const history = script.run();
+  if (history == nullptr) return {};
+  std::vector<Invocation> methods;
+  for (const ApiCall& call : history->api_calls) {
+    if (call.invocation.way != kListWays) continue;
+    for (const Datum& name : call.reply.result.items())
+      if (auto method = invocation_of(name.text())) methods.push_back(*std::move(method));
+  }
+  return methods;
+}
+
+/// Scripts give a connection or namespace the methods of its store, so any others are gaps.
+void note_unlisted_methods(const Datum& space, ApiMenu& menu, TrialScript& script) {
+  if (!menu.offer.nests_handles) return;
+  script.begin();
+  script.add({.verb = ApiVerb::kInvariant, .way = kListWays, .on = space}, {});
+  std::vector<Invocation> left = run_listing(script);
+  for (const Invocation& called : methods_in(menu.offer)) {
+    const auto same = std::ranges::find_if(left, [&called](const Invocation& one) {
+      return one.verb == called.verb && (called.way.empty() || one.way == called.way);
+    });
+    if (same != left.end()) left.erase(same);
+  }
+  for (const Invocation& method : left) {
+    if (row_of(method.verb).is_listed)
+      note_gap(menu.pools.left_out, Gap::kUnlistedMethod, method.method(),
+               space.is_null() ? "connect" : "namespace");
+  }
+}
+
+/// The methods of the handle that the last of `openers` returns, as far as its library tells. Each
+/// of those is called on the one before it.
+std::vector<Invocation> survey_ways(const std::vector<Invocation>& openers, ApiMenu& menu,
+                                    TrialScript& script) {
   if (!menu.offer.nests_handles) return {};
   script.begin();
   std::string path;
@@ -60,20 +97,14 @@ Datum survey_ways(const std::vector<Invocation>& openers, ApiMenu& menu, TrialSc
   }
   script.add({.verb = ApiVerb::kInvariant, .way = kListWays, .on = handle}, {});
   for (; open > 0; --open) script.add({.verb = ApiVerb::kClose, .on = Datum::of_number(open)}, {});
-  const History* const history = script.run();
-  if (history == nullptr) return {};
-  const auto listing = std::ranges::find_if(
-      history->api_calls, [](const ApiCall& call) { return call.invocation.way == kListWays; });
-  if (listing == history->api_calls.end()) return {};
-  std::vector<Invocation> ways;
-  for (const Datum& name : listing->reply.result.items()) {
-    const std::optional<Invocation> way = invocation_of(name.text());
-    if (way && (ends_transaction(way->verb) || row_of(way->verb).group == ApiGroup::kMove))
-      ways.push_back(*way);
-  }
+  std::vector<Invocation> listed = run_listing(script);
+  std::vector<Invocation> ways = listed;
+  std::erase_if(ways, [](const Invocation& one) {
+    return !ends_transaction(one.verb) && row_of(one.verb).group != ApiGroup::kMove;
+  });
   if (std::ranges::any_of(ways, [](const Invocation& one) { return !one.way.empty(); }))
     menu.ways_of_handles[path] = std::move(ways);
-  return listing->reply.result;
+  return listed;
 }
 
 bool erase_method(std::vector<Invocation>& methods, const Invocation& call) {
@@ -87,9 +118,26 @@ void check_tour(const History* history, const TrialScript& script, Trials& trial
     trials.findings.push_back(*std::move(finding));
 }
 
+/// A handle often shares the functions of its store, so these are only named.
+void note_other_verbs(const Invocation& opener, const std::vector<Invocation>& listed,
+                      ApiMenu& menu) {
+  const std::vector<Invocation> possible = possible_methods_of(opener, menu);
+  std::vector<std::string> others;
+  for (const Invocation& method : listed) {
+    if (row_of(method.verb).is_listed &&
+        std::ranges::count(possible, method.verb, &Invocation::verb) == 0)
+      others.push_back(method.method());
+  }
+  if (!others.empty())
+    note_gap(menu.pools.left_out, Gap::kOtherVerbsOfHandle, opener.method(),
+             fmt::to_string(fmt::join(others, ", ")));
+}
+
 void survey_table(const Invocation& opener, ApiMenu& menu, TrialScript& script, Trials& trials) {
+  const std::vector<Invocation> listed = survey_ways({opener}, menu, script);
+  note_other_verbs(opener, listed, menu);
   std::vector<Invocation>& methods = menu.methods_of_handles[opener.method()] =
-      possible_methods_of(opener, menu, survey_ways({opener}, menu, script));
+      possible_methods_of(opener, menu, listed);
   const auto run = [&] {
     return run_tour(menu, script, TrialScript::Length::kWhole,
                     [&](TourDraws& tour) { tour.add_handle(opener); });
@@ -143,6 +191,8 @@ void try_all_ways(const Invocation& opener, const ApiMenu& menu, TrialScript& sc
 
 void survey_handles(ApiMenu& menu, const Plan& empty, Trials& trials) {
   TrialScript script(menu, empty, trials);
+  if (menu.offer.connects) note_unlisted_methods({}, menu, script);
+  if (menu.offer.has_namespaces) note_unlisted_methods("a", menu, script);
   for (const Invocation& opener : menu.methods) {
     if (opens_table(opener.verb)) {
       survey_table(opener, menu, script, trials);

@@ -28,6 +28,7 @@ enum class Gap : std::uint8_t {
   kEffectOfExpire,
   kExpiryInHandle,
   kRefusedStep,
+  kUnlistedMethod,
   kRedelivery,
   kFullCache,
   kConcurrentClose,
@@ -48,6 +49,7 @@ enum class Gap : std::uint8_t {
   // The rest are hints: the store does not promise them, or the chosen mode cannot reach them.
   kUnprefixedKeys,
   kSharedRead,
+  kOtherVerbsOfHandle,
   kRemovalOfOperations,
   kEvictedKeys,
   kOrderOfNotifications,

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -11,7 +10,7 @@
 namespace causalcheck {
 
 std::vector<Invocation> possible_methods_of(const Invocation& opener, const ApiMenu& menu,
-                                            const Datum& ways) {
+                                            const std::vector<Invocation>& ways) {
   std::vector<Invocation> methods;
   for (std::size_t i = 0; i < kApiVerbs.size() && opens_table(opener.verb); ++i) {
     const auto verb = static_cast<ApiVerb>(i);
@@ -19,10 +18,8 @@ std::vector<Invocation> possible_methods_of(const Invocation& opener, const ApiM
     const bool is_cursor = row.group == ApiGroup::kView && !opens_table(verb);
     const bool fits = opener.verb == ApiVerb::kBegin ? row.is_on_map() : row.only_reads_map();
     if (!fits && !(is_cursor && menu.offer.nests_handles)) continue;
-    for (const Datum& name : ways.items()) {
-      std::optional<Invocation> way = invocation_of(name.text());
-      if (way && way->verb == verb) methods.push_back(*std::move(way));
-    }
+    for (const Invocation& way : ways)
+      if (way.verb == verb) methods.push_back(way);
     if (methods.empty() || methods.back().verb != verb) methods.push_back({verb});
   }
   return methods;

@@ -21,7 +21,7 @@ namespace causalcheck {
 /// not name stands for its first way.
 [[nodiscard]] std::vector<Invocation> possible_methods_of(const Invocation& opener,
                                                           const ApiMenu& menu,
-                                                          const Datum& ways = {});
+                                                          const std::vector<Invocation>& ways = {});
 /// Those that it does list, as far as the survey knows, and that the model can check there.
 [[nodiscard]] std::vector<Invocation> methods_of_handle(const Invocation& opener,
                                                         const ApiMenu& menu);

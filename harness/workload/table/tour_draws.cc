@@ -137,8 +137,9 @@ void TourDraws::add_handle(const Invocation& opener) {
 void TourDraws::add_endings_and_moves(const Invocation& opener, const std::vector<Datum>& keys) {
   for (const bool commits : {false, true}) {
     const Datum value = arguments_.value();
-    for (std::size_t i = 0; i < 3; ++i) add_if_offered(ApiVerb::kPut, {keys.at(i), value});
-    visit(opener, keys[1], commits ? value : Datum());
+    for (std::size_t i = 0; i < 3; ++i)
+      add_if_offered(ApiVerb::kPut, {keys[i % keys.size()], value});
+    visit(opener, keys[1 % keys.size()], commits ? value : Datum());
   }
 }
 

@@ -99,6 +99,12 @@ def function_of(table: Any, method: str) -> Any:
     return found.get(way) if way else next(iter(found.values()))
 
 
+def _ways_of(table: dict[str, Any]) -> list[str]:
+    """Such as "put" and "get.peek"."""
+    bare = [camel_case(verb) for verb, function in table.items() if callable(function)]
+    return bare + [f"{camel_case(verb)}.{way}" for verb, ways in table.items() if type(ways) is dict for way in ways]
+
+
 def with_bytes(value: Any) -> Any:
     """`value` with each {"$bytes": ...} as bytes."""
     if isinstance(value, list):
@@ -297,6 +303,8 @@ class OpenStore:
         return None
 
     async def call_table(self, table: Any, method: str, returns: str, arguments: list[Any], handle: int = 0) -> Any:
+        if method == "invariant.$ways":
+            return _ways_of(table) if type(table) is dict else []
         function = function_of(table, method)
         if function is None:
             return SKIPPED
@@ -366,9 +374,6 @@ class OpenStore:
             del self.handles[number]
         if handle.is_message:
             return await self.call_table(await self.table_for(client, None), method, returns, [handle.target[1]])
-        if method == "invariant.$ways":
-            verbs = handle.target if type(handle.target) is dict else {}
-            return [f"{camel_case(verb)}.{way}" for verb, ways in verbs.items() if type(ways) is dict for way in ways]
         if verb not in ("next", "prev", "seek") or function_of(handle.target, method) is None:
             return await self.call_table(handle.target, handle.ending if method == "close" else method, returns, arguments, made)
         handle.can_move = False  # a cursor without a place must not be moved

@@ -148,6 +148,7 @@ impl<'a> Store<'a> {
         let _open = self.reopening.read();
         match verb_of(call.method) {
             _ if matches!(call.on, Value::Number(_)) => self.call_numbered(call, call.on.int()),
+            _ if call.method == "invariant.$ways" => Ok(self.table_for(call.client, call.on)?.verbs()),
             "wait" => {
                 self.env.wait(Duration::decode(&call.arguments[0]));
                 Ok(Value::Null)
