@@ -1,6 +1,6 @@
 """Every verb, under every fault, scheduler and host, in every language: a wrong answer never passes in silence.
 
-A row is a verb of the program's own table, a second way (also of a snapshot's verb), a drawn option or a namespace.
+A row is a verb of the program's own table, a second way (also of a snapshot's verb, and of commit), a drawn option or a namespace.
 The stores beside this file make it wrong by sending its calls to an empty store. A column is HOST/FAULT, HOST/SCHEDULER, or HOST/LEVEL+CLAIM with either part optional. A cell has to
 break, unless not_breaking.txt says that it is refused or named as not tested. The control of a column has all rows, none of them wrong,
 and has to hold. `Handles` does the same for the verbs of transactions and snapshots, and `Contract` for the fields of the contract.
@@ -27,7 +27,7 @@ HERE = SOURCE / "tests/matrix"
 PROGRAMS = {"node": ["node", str(HERE / "store.js")], "python": ["python3", str(HERE / "store.py")], "c++": [os.environ["MATRIX_STORE"]]}
 TOOLS = {"go": "go", "rust": "cargo"}  # these stores are built by the test
 VERBS, *FAULTS = subprocess.check_output(PROGRAMS["c++"], text=True).splitlines()
-ROWS = [*VERBS.split(), "option", "way", "handleWay", "namespace"]
+ROWS = [*VERBS.split(), "option", "way", "handleWay", "commitWay", "namespace"]
 HOSTS = ("table", "concurrent", "connect", "shared", "folder", "cluster", "lock-step", "plain", "simulate", "network")
 SCHEDULERS = {"every-interleaving": "--every-interleaving --program=wr,r", "turns": "--env CAUSALCHECK_THREADS=turns"}
 LEVELS = ("eventual", "session", "causal", "linearizable")
@@ -46,10 +46,12 @@ NOT_IN_CPP = ("connect", "cluster", "lock-step", "plain", "simulate")
 QUEUE = ["enqueue", "dequeue", "ack", "nack", "length"]
 # What a store offers for a row, if that is not the row alone; and how a summary may name it.
 OFFERS = {**dict.fromkeys(QUEUE, QUEUE), **{move: ["cursor"] for move in ("next", "prev", "seek")},
-          "timeToLive": ["timeToLive", "putExpiring"], "commit": ["begin"], "rollback": ["begin"], "handleWay": ["snapshot"]}
+          "timeToLive": ["timeToLive", "putExpiring"], "commit": ["begin"], "rollback": ["begin"], "handleWay": ["snapshot"],
+          "commitWay": ["begin"]}
 NAMES = {**dict.fromkeys(("next", "prev", "seek"), "cursor"), "way": "has", "option": "has|mode=other", "operation": "operations?",
          "expire": "expire|expiry", "putExpiring": "putExpiring|expiry", "putIf": "putIf|compare-and-set",
-         "getMany": "getMany|multi-key-read", "transact": "transact(ion)?", "commit": "begin", "rollback": "begin", "handleWay": "snapshot"}
+         "getMany": "getMany|multi-key-read", "transact": "transact(ion)?", "commit": "begin", "rollback": "begin", "handleWay": "snapshot",
+         "commitWay": "begin"}
 
 # The store in Python keeps its data in these nodes. For those of other languages they are only there to be hit.
 NODE = (HERE / "node.py").read_text()
@@ -211,7 +213,7 @@ class AfterTheFault(Matrix):
                     self.assertRegex(self.sh(f"causalcheck {command}"), "not tested +duplicates after a fault")
                     continue
                 verbs = self.result(command)["decided"]["after_faults"][cell.column.split("/")[1]]
-                self.assertIn({"way": "has", "handleWay": "snapshot", "option": "has", "namespace": "get"}.get(cell.row, cell.row), verbs)
+                self.assertIn({"way": "has", "handleWay": "snapshot", "commitWay": "commit", "option": "has", "namespace": "get"}.get(cell.row, cell.row), verbs)
 
 
 class Handles(Matrix):

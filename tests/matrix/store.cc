@@ -284,6 +284,7 @@ class MatrixStore : public std::enable_shared_from_this<MatrixStore> {
       return put_many({Datum::of_list(std::move(pairs))});
     };
     open.verbs["rollback"] = [](const Items&) { return Datum(); };
+    open.verbs["commit.second"] = open.verbs[cell_.wrong == "commitWay" ? "rollback" : "commit"];
     if (cell_.wrong == "rollback") open.verbs["rollback"] = open.verbs["commit"];
     return open;
   }

@@ -116,7 +116,7 @@ function transactionOn(get, batch) {
   const own = new Map(), put = (key, value = null) => own.set(key, value);
   const end = (applies) => () => applies && batch(Array.from(own, ([key, value]) => ({key, value})));
   return {put, delete: put, get: (key) => (own.has(key) || wrong === 'begin' ? own.get(key) : get(key)),
-          commit: end(wrong !== 'commit'), rollback: end(wrong === 'rollback')};
+          commit: {first: end(wrong !== 'commit'), second: end(wrong !== 'commit' && wrong !== 'commitWay')}, rollback: end(wrong === 'rollback')};
 }
 
 /** A transaction or snapshot that works on a copy, and has the verbs of rows such as `begin.clear`. */

@@ -200,7 +200,9 @@ def transaction_on(get, put_many):
     own = {}
     return {"put": own.__setitem__, "delete": lambda key: own.update({key: None}),
             "get": lambda key: own.get(key) if key in own or WRONG == "begin" else get(key),
-            "commit": lambda: WRONG != "commit" and put_many(own.items()), "rollback": lambda: WRONG == "rollback" and put_many(own.items())}
+            "commit": {"first": lambda: WRONG != "commit" and put_many(own.items()),
+                       "second": lambda: WRONG not in ("commit", "commitWay") and put_many(own.items())},
+            "rollback": lambda: WRONG == "rollback" and put_many(own.items())}
 
 
 def make(env=None):

@@ -178,7 +178,8 @@ void try_all_ways(const Invocation& opener, const ApiMenu& menu, TrialScript& sc
   for (const auto& [path, ways] : menu.ways_of_handles) {
     if (!path.starts_with(opener.method())) continue;
     for (const Invocation& way : ways)
-      most = std::max<std::size_t>(most, std::ranges::count(ways, way.verb, &Invocation::verb));
+      most = std::max(
+          most, static_cast<std::size_t>(std::ranges::count(ways, way.verb, &Invocation::verb)));
   }
   const auto write = [&](TourDraws& tour) {
     tour.add_endings_and_moves(opener, menu.pools.families.front().keys);

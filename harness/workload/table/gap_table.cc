@@ -98,7 +98,7 @@ constexpr auto kGapRows = std::to_array<GapRow>({
      "a node did not do the same in two runs of one plan"},
     {Gap::kUnprefixedKeys, "", "keys without a prefix", "they could be keys of others; {}"},
     {Gap::kSharedRead, "", "{} of a shared store", "{}"},
-    {Gap::kOtherVerbsOfHandle, "", "other verbs inside {}", "only the store itself gets {}"},
+    {Gap::kOtherVerbsOfHandle, "", "{}'s other verbs", "only the store itself gets {}"},
     {Gap::kRemovalOfOperations, "", "removal of the data of operations",
      "what delete does not reach stays in the store"},
     {Gap::kEvictedKeys, "", "which keys are evicted", "{}"},

@@ -121,6 +121,7 @@ func (s *store) begin() (cc.Strings, error) {
 		Delete:   func(key string) error { return add(step{Op: cc.OpDelete, Key: key}) },
 		Commit:   func() error { return end(wrong != "commit") },
 		Rollback: func() error { return end(wrong == "rollback") },
+		Ways:     map[string]cc.Strings{"second": {Commit: func() error { return end(wrong != "commit" && wrong != "commitWay") }}},
 		Get: func(key string) (string, bool, error) {
 			for i := len(steps) - 1; i >= 0; i-- {
 				if steps[i].Key == key {

@@ -112,6 +112,7 @@ fn transaction_on(store: Store) -> impl AnyTable {
         .get(|(store, own), key| own.get(key).cloned().map_or_else(|| store.on("begin", |s| s.get(key)), Ok))
         .commit(|open| end(open, !is_wrong("commit")))
         .rollback(|open| end(open, is_wrong("rollback")))
+        .way("second", |table| table.commit(|open| end(open, !is_wrong("commit") && !is_wrong("commitWay"))))
 }
 
 fn ack(s: &mut State, receipt: &str) {
