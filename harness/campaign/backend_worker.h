@@ -7,6 +7,7 @@
 #include "checker/explain.h"
 #include "checker/explain/counterexample.h"
 #include "checker/model/table_offer.h"
+#include "harness/campaign/evidence.h"
 #include "harness/campaign/levels/level_ladder.h"
 #include "harness/campaign/offered.h"
 #include "harness/campaign/replay/recorded.h"
@@ -93,6 +94,7 @@ class BackendWorker final : public Worker {
     attached_ = std::chrono::steady_clock::now();
     RunnerOptions how = judged_as(options_, name);
     if (folder_planner_) {
+      if (options_.max_time) folder_planner_->require_images(kImagesOfAFolderMin);
       how.skips_call = [this](std::size_t place) {
         return folder_planner_->skips_call(place, is_over());
       };
@@ -169,7 +171,9 @@ class BackendWorker final : public Worker {
   [[nodiscard]] Attempt<bool> has_more(Verdict verdict) override {
     if (causes_ != nullptr && !has_learned_ && is_of_api(plan_.script)) learn_cause(verdict);
     if (folder_planner_ && verdict != Verdict::kBreaks) {
-      return folder_planner_->go_on(plan_, runner().bare_history(), [this] { return is_over(); });
+      return folder_planner_->go_on(plan_, runner().bare_history(), [this] {
+        return is_past(folder_planner_->lacks_images() ? options_.max_time : options_.time);
+      });
     }
     return runs_ == nullptr ? Attempt<bool>(false) : runs_->go_on(runner().bare_history(), verdict);
   }
@@ -204,10 +208,10 @@ class BackendWorker final : public Worker {
     Watch watch;
   };
 
-  [[nodiscard]] bool is_over() const {
-    return options_.stopped() ||
-           (options_.time && std::chrono::steady_clock::now() - attached_ > *options_.time);
+  [[nodiscard]] bool is_past(std::optional<std::chrono::nanoseconds> limit) const {
+    return options_.stopped() || (limit && std::chrono::steady_clock::now() - attached_ > *limit);
   }
+  [[nodiscard]] bool is_over() const { return is_past(options_.time); }
   /// Tells when a search for a cause that begins now has had its share of the campaign's time.
   /// Known failures need the whole search, since half a cause matches no line.
   [[nodiscard]] std::function<bool()> deadline_of_cause() const {

@@ -96,6 +96,13 @@ std::uint64_t attempts_at(const Aim& aim, const CampaignSummary& summary) {
 }
 
 bool has_few_runs(const CampaignSummary& summary) {
+  std::uint64_t images = 0;
+  std::uint64_t disk_faults = 0;
+  for (const FaultKind kind : {FaultKind::kCrash, FaultKind::kPowerLoss, FaultKind::kIoError}) {
+    images += summary[kind].images;
+    disk_faults += summary[kind].hit;
+  }
+  if (images >= kImagesOfAFolderMin && disk_faults >= kDiskFaultsOfAFolderMin) return false;
   return summary.runs < kRunsOfATableMin && !summary.coverage.api_calls.empty() &&
          summary.long_faults == LongFaultTally{};
 }

@@ -22,6 +22,9 @@ inline constexpr std::uint64_t kRunsToGiveUp = 200;
 
 /// A default budget goes on until a table has had so many runs.
 inline constexpr std::uint64_t kRunsOfATableMin = 30;
+/// A run of a store in a folder may start it a dozen times, so these two together also suffice.
+inline constexpr std::uint64_t kImagesOfAFolderMin = 30;
+inline constexpr std::uint64_t kDiskFaultsOfAFolderMin = 30;
 
 /// Something that more runs may still test.
 struct MissingEvidence {
@@ -37,8 +40,7 @@ struct MissingEvidence {
 
 [[nodiscard]] std::uint64_t attempts_at(const Aim& aim, const CampaignSummary& summary);
 
-/// Whether a table has had fewer than kRunsOfATableMin runs. A cluster's long faults have their own
-/// count.
+/// Whether a table has had less than that minimum. A cluster's long faults have their own count.
 [[nodiscard]] bool has_few_runs(const CampaignSummary& summary);
 
 /// The methods that have no successful call because the time ended.

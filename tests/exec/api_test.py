@@ -225,9 +225,10 @@ class Adapters(ApiTest):
     def test_the_invariant_follows_each_recovery(self) -> None:
         """The next write repairs this store. Seed 4 takes crash images."""
         store = ("({folder}) => { const fs = require('fs'), log = folder + '/log', lock = folder + '/lock'; let isTorn = fs.existsSync(lock); "
-                 "const map = new Map(fs.readFileSync(log, {flag: 'a+'}).toString().split('\\n').slice(0, -1).map((line) => JSON.parse(line))); "
+                 "const map = new Map(fs.readFileSync(log, {flag: 'a+'}).toString().split('\\n').slice(0, -1).map((line) => line.split('\\t'))"
+                 ".map(([row, copy]) => (require('assert').equal(row, copy), JSON.parse(row)))); "
                  "fs.writeFileSync(lock, ''); return {get: (k) => map.get(k), close: () => fs.rmSync(lock), invariant: () => %s, "
-                 "put(k, v) { isTorn = false; fs.appendFileSync(log, JSON.stringify([k, v]) + '\\n'); map.set(k, v); }}; }")
+                 "put(k, v) { isTorn = false; fs.appendFileSync(log, Array(2).fill(JSON.stringify([k, v])).join('\\t') + '\\n'); map.set(k, v); }}; }")
         for seed, faults in (1, "crash"), (4, "crash"), (4, "crash,corruption"):
             fuzz = f"causalcheck fuzz 'exec:node adapter.js' --faults {faults} --vary keys --events 8 --seed {seed} --runs 1 {FIND_ONLY}"
             self.adapter(store % "true", "{folder: true}")

@@ -24,6 +24,15 @@ require('{SOURCE}/libraries/node/api').serve(({{draw}}) => {{
   }};
 }}, {{disposable: !is('shared'), strict: true}});
 """
+FOLDER = """import sqlite3
+from causalcheck.api import serve
+def make(env):
+    db = sqlite3.connect(f"{env.folder}/db", isolation_level=None, check_same_thread=False)
+    db.executescript("pragma journal_mode=wal; pragma synchronous=extra; create table if not exists rows(key text primary key, value text)")
+    return {"put": lambda *row: db.execute("replace into rows values(?, ?)", row), "close": db.close,
+            "get": lambda key: db.execute("select max(value) from rows where key = ?", [key]).fetchone()[0]}
+serve(make, folder=True)
+"""
 
 
 class MinimumOfWork(ProgramTest):
@@ -42,6 +51,12 @@ class MinimumOfWork(ProgramTest):
     def test_a_budget_that_may_go_on_reaches_the_minimum(self):
         self.assertNotIn("minimum", self.fuzz("", "--time 1ms --max-time 10m"))
         self.assertIn("the usual minimum of 30 runs", self.fuzz("", "--runs 5"))
+
+    def test_the_minimum_of_a_folder_includes_crash_images(self):
+        self.write("folder.py", FOLDER)
+        said = self.sh(f"PYTHONPATH={SOURCE}/libraries/python causalcheck fuzz 'exec:python3 folder.py' --jobs 1 --seed 1 "
+                       "--faults power-loss --time 1ms --max-time 10m --verbose")
+        self.assertRegex(said, "folders opened +30 after power-loss")
 
     def test_a_shared_store_passes_a_strict_test(self):
         self.assertRegex(self.fuzz("shared", "--runs 30"), "not tested +size")

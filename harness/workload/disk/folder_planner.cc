@@ -355,7 +355,8 @@ Result<std::optional<std::size_t>> FolderPlanner::find_suspect(
   std::size_t images_read = 0;
   bool may_be_closed = false;
   for (const auto& cases : cases_by_image(cases_, script_.calls.size(), plan.seed)) {
-    const bool is_owed = rounds_ != Rounds::kShareOfTime && images_read++ < kImagesLeast;
+    const bool is_owed =
+        (rounds_ != Rounds::kShareOfTime && images_read++ < kImagesLeast) || lacks_images();
     const auto until = began + (is_owed ? 10 : 1) * kImagesTime;
     if (worst == ImageFlaw::kFailure || is_stopped() || std::chrono::steady_clock::now() > until)
       break;
@@ -385,6 +386,7 @@ Result<std::optional<std::size_t>> FolderPlanner::find_suspect(
       suspect_refusal_ = refusal;
     }
     ++news_[static_cast<std::size_t>(cases_[cases.front()].kind)].images;
+    if (lacks_images()) --images_required_;
     const bool is_torn =
         std::ranges::all_of(cases, [&](std::size_t i) { return cases_[i].may_be_torn; });
     if (round_ == 0 && is_torn && refusal.empty() && continuations_.size() < kContinuationsMax)

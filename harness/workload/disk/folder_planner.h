@@ -62,6 +62,9 @@ class FolderPlanner {
   /// Errors: an image could not be written, or the user's model failed.
   [[nodiscard]] Attempt<bool> go_on(Plan& plan, const History& history,
                                     const std::function<bool()>& is_stopped);
+  /// So many images are read even if they take longer than their share of the time.
+  void require_images(std::uint64_t count) { images_required_ = count; }
+  [[nodiscard]] bool lacks_images() const { return images_required_ > 0; }
   /// Adds the images that were read since the last call.
   void add_news(FaultTallies& tallies);
 
@@ -104,6 +107,7 @@ class FolderPlanner {
   FaultSet kinds_{};         // of the images
   std::vector<ImageCase> cases_{};
   std::vector<CallScript> continuations_{};
+  std::uint64_t images_required_ = 0;
   std::size_t suspect_ = 0;
   std::string suspect_refusal_{};  // as ImageReading has it, without digits
   /// Those of suspects that broke their runs. They would hide every other image of later runs.
