@@ -18,6 +18,18 @@ async function baerly() {
   return {storage, rows: () => Db.create({storage, app: 'a', tenant: 't', config}).collection('rows')};
 }
 
+/** Runs `act` with a `Date.now` that only it moves. @template T @param {(move: (ms: number) => void) => T} act */
+function withClock(act) {
+  const real = Date.now;
+  let now = real();
+  Date.now = () => now;
+  try {
+    return act((ms) => { now += ms; });
+  } finally {
+    Date.now = real;
+  }
+}
+
 /** @type {Record<string, () => Promise<{expected: unknown, got: unknown}>>} */
 const BUGS = {
   async 'rxdb'() {
@@ -113,6 +125,24 @@ const BUGS = {
     server.close();
     return {expected: 'job', got: String(job.payload)};
   },
+  '@httpx/lru': async () => withClock((move) => {
+    const cache = new (load('@httpx/lru').TimeLruCache)({maxSize: 100, defaultTTL: 60000});
+    cache.set('b', 1);
+    cache.set('a', 2);
+    cache.get('b');
+    move(63000);
+    cache.get('b');
+    cache.set('c', 3);
+    cache.get('b');
+    return {got: new Map(cache).get('c'), expected: cache.get('c')};
+  }),
+  'scuttlebutt': async () => withClock((move) => {
+    const model = new (load('scuttlebutt/model'))();
+    model.set('a', 1);
+    move(-1);
+    model.set('b', 2);
+    return {expected: 2, got: model.get('b')};
+  }),
   async '@automerge/automerge'() {
     const automerge = load('@automerge/automerge');
     /** @typedef {{k?: number}} Doc */
