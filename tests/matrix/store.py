@@ -201,7 +201,7 @@ def transaction_on(get, put_many):
     return {"put": own.__setitem__, "delete": lambda key: own.update({key: None}),
             "get": lambda key: own.get(key) if key in own or WRONG == "begin" else get(key),
             "commit": {"first": lambda: WRONG != "commit" and put_many(own.items()),
-                       "second": lambda: WRONG not in ("commit", "commitWay") and put_many(own.items())},
+                       "second": lambda: WRONG not in ("commit", "commit_way") and put_many(own.items())},
             "rollback": lambda: WRONG == "rollback" and put_many(own.items())}
 
 
