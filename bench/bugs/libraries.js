@@ -125,6 +125,11 @@ const BUGS = {
     server.close();
     return {expected: 'job', got: String(job.payload)};
   },
+  async '@isaacs/ttlcache, keys'() {
+    const cache = new (load('@isaacs/ttlcache').TTLCache)({ttl: 60000, updateAgeOnGet: true});
+    cache.get('a');
+    return {expected: [], got: [...cache.keys()]};
+  },
   '@httpx/lru': async () => withClock((move) => {
     const cache = new (load('@httpx/lru').TimeLruCache)({maxSize: 100, defaultTTL: 60000});
     cache.set('b', 1);

@@ -1,4 +1,4 @@
-// @isaacs/ttlcache, where a get renews a value.
+// @isaacs/ttlcache, where a get renews a value. It has no `list`, because the fixed version still lists a key that a get missed.
 'use strict';
 const {serve} = require('../../libraries/node');
 const {TTLCache} = require('@isaacs/ttlcache');
@@ -9,5 +9,4 @@ serve({
   put: (key, value) => cache.set(key, value),
   get: (key) => cache.get(key),
   delete: (key) => cache.delete(key),
-  list: () => cache.entries(),
 });
