@@ -227,7 +227,7 @@ class Judge {
         found(Guarantee::kMonotonicReads, *key, missed_write(*key, others));
       }
     }
-    expect_reflected(Guarantee::kNoLostWrites, surviving_);
+    if (quiet_) expect_reflected(Guarantee::kNoLostWrites, owed);
     if (history_.shape == Shape::kList) judge_order(owed);
     const Indexes evident = evident_writes(owed);
     if (claims(Guarantee::kCausal)) judge_causal(evident);

@@ -93,6 +93,13 @@ TEST(DocumentJudge, WhatOnlyTheServerHasMustLast) {
   EXPECT_EQ(broken(Shape::kSet, "add A x [x]; sync A partly [x]; crash A []; quiet [] [] []"), "");
 }
 
+TEST(DocumentJudge, WhatTheFinalSyncShowsMustLast) {
+  const std::string shown = "add A x [x]; sync A partly [x]; crash A []; quiet [x] [x] [x]";
+  EXPECT_EQ(broken(Shape::kSet, shown + "; restart A [x]"), "");
+  EXPECT_NE(broken(Shape::kSet, shown + "; restart A []").find("no-lost-writes"),
+            std::string::npos);
+}
+
 TEST(DocumentJudge, NothingIsShownThatCannotHaveArrived) {
   EXPECT_EQ(broken(Shape::kSet, "add A x [x,y]"), "integrity");
   EXPECT_EQ(broken(Shape::kSet, "add A x [x]; add B y [x,y]"), "integrity");
