@@ -209,6 +209,7 @@ causalcheck_add_library(
     run/agreement.cc run/agreement.h
     run/api_run.cc run/api_run.h
     run/burst.cc run/burst.h
+    run/response_size.cc run/response_size.h
     run/backend_calls.cc run/backend_calls.h
     run/call_errors.h
     run/call_monitor.cc run/call_monitor.h

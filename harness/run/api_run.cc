@@ -11,6 +11,7 @@
 #include "harness/run/awaited_read.h"
 #include "harness/run/burst.h"
 #include "harness/run/inconclusive.h"
+#include "harness/run/response_size.h"
 #include "harness/run/schedule/steady_runtime.h"
 #include "harness/run/settled_reads.h"
 #include "harness/workload/plan/aim.h"
@@ -69,13 +70,17 @@ Result<void> await_between_stretches(const ScriptEntry& entry, const AgreementLi
 }
 
 /// How many of `calls` go into the next request. It ends where no call is open.
-std::size_t stretch_length(std::span<const ApiCall> calls, std::span<const ScriptEntry> entries) {
+std::size_t stretch_length(std::span<const ApiCall> calls, std::span<const ScriptEntry> entries,
+                           std::size_t listings_max) {
   Position open_until = 0;
+  std::size_t listings = 0;
   std::size_t items = 0;
   for (std::size_t i = 0; i < calls.size(); ++i) {
-    const bool is_full = i >= kCallsOfAStretch || items >= kItemsOfAStretch;
+    const bool is_full =
+        i >= kCallsOfAStretch || items >= kItemsOfAStretch || listings >= listings_max;
     if ((is_full && calls[i].start > open_until) || entries[i].burst != 0) return i;
     items += items_in(calls[i]);
+    if (is_listing(calls[i])) ++listings;
     if (waits_for_write(entries[i])) return i + 1;
     open_until = std::max(open_until, calls[i].end);
   }
@@ -151,16 +156,19 @@ Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& record
   const auto until = std::chrono::steady_clock::now() +
                      kDrawnScriptTime * static_cast<int>(1 + items / kItemsOfThatTime);
   model::TransactionRule transaction(true);
+  const std::size_t listings_max = listings_per_request(all);
   for (std::span<ApiCall> rest(all); !rest.empty();) {
     const auto entries = std::span(plan.script).last(rest.size());
     if (entries.front().burst != 0) {
       const std::span burst(entries.begin(), std::ranges::find(entries, 0U, &ScriptEntry::burst));
-      if (!run_burst(burst, api, recorder, plan.choices ? kSavedBurstTime : Time(kDrawnBurstTime)))
+      if (!run_burst(burst, api, recorder, plan.choices ? kSavedBurstTime : Time(kDrawnBurstTime),
+                     listings_max))
         break;
       rest = rest.subspan(burst.size());
       continue;
     }
-    const Result<std::size_t> made = api.make_calls(rest.first(stretch_length(rest, entries)));
+    const Result<std::size_t> made =
+        api.make_calls(rest.first(stretch_length(rest, entries, listings_max)));
     if (made.has_error()) return made.error();
     bool has_hung =
         std::ranges::any_of(rest.first(*made), [](const ApiCall& call) { return call.end == 0; });

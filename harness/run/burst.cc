@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "checker/model/model.h"
+#include "harness/run/response_size.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/arguments.h"
 #include "harness/workload/table/pools.h"
@@ -104,12 +105,17 @@ std::vector<ApiCall> calls_of_burst(std::span<const ScriptEntry> entries) {
   return calls;
 }
 
-bool run_burst(std::span<const ScriptEntry> entries, OffersApi& api, Recorder& recorder,
-               Time limit) {
+bool run_burst(std::span<const ScriptEntry> entries, OffersApi& api, Recorder& recorder, Time limit,
+               std::size_t listings_max) {
   std::vector<ApiCall> all = calls_of_burst(entries);
   const auto until = std::chrono::steady_clock::now() + limit;
   for (std::span<ApiCall> rest(all); !rest.empty();) {
-    const std::span<ApiCall> sent = rest.first(std::min(rest.size(), kCallsOfARequest));
+    std::size_t count = 0;
+    for (std::size_t listings = 0;
+         count < std::min(rest.size(), kCallsOfARequest) && listings < listings_max; ++count) {
+      if (is_listing(rest[count])) ++listings;
+    }
+    const std::span<ApiCall> sent = rest.first(count);
     rest = rest.subspan(sent.size());
     if (const Result<std::size_t> answered = api.make_calls(sent); answered.has_error()) {
       std::vector<ApiCall> lost = calls_lost_to(answered.error(), sent);

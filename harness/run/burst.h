@@ -19,6 +19,6 @@ namespace causalcheck {
 /// Makes and records these calls. It ends early after `limit`, or once a call has failed. False if
 /// the store has exited or hung.
 [[nodiscard]] bool run_burst(std::span<const ScriptEntry> entries, OffersApi& api,
-                             Recorder& recorder, Time limit);
+                             Recorder& recorder, Time limit, std::size_t listings_max);
 
 }  // namespace causalcheck

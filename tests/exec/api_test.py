@@ -176,6 +176,14 @@ class Adapters(ApiTest):
         self.assertIn("clear was not called", self.sh("causalcheck replay plan.json", 2))
         self.assertEqual(self.read("left"), "mine,keep")
 
+    def test_many_listings_of_a_large_store_do_not_overflow_a_response(self) -> None:
+        puts = [{"invoke": "put", "args": [f"k{i}", "x" * 50_000]} for i in range(20)]
+        command = self.adapter("(env, map = new Map()) => ({put: async (k, v) => map.set(k, v), get: async (k) => map.get(k), "
+                               "values: () => new Promise((done) => setImmediate(done, map.values()))})")
+        for listings in [{"invoke": "values"}] * 70, [{"invoke": "values", "client": client, "burst": 35} for client in "AB"]:
+            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": f"exec:{command}", "script": puts + listings}))
+            self.assertIn("holds", self.sh("causalcheck replay plan.json --times 1"))
+
     def test_legal_variation_is_reported_and_not_accused(self) -> None:
         folds = "(() => { const map = new Map(); return {put: (k, v) => map.set(k.toLowerCase(), v), get: (k) => map.get(k.toLowerCase())%s}; })"
         self.assertIn("keys of the family case", self.left_out(self.adapter(folds % "")))
