@@ -46,7 +46,7 @@ class CppStores(ProgramTest):
         self.sh("./regression", BUG="")
 
     def test_a_test_that_reopens_a_folder(self):
-        test = self.fuzz("plain", "resurrects")["test"]
+        test = self.fuzz("plain", "resurrects", f"--runs 400 --clients 1 --jobs 1 {UNTIMED}")["test"]
         self.assertIn("store.reopen();", self.read(test))
         self.expect_test(test, "int main() { causalcheck::serve_folder_store(&stores::make_plain); }")
 
