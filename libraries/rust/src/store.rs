@@ -74,7 +74,9 @@ impl Handle {
     fn call(&mut self, call: &Call, store: &Store) -> Result<Value> {
         match call.method {
             "close" | "rollback" => self.table.take().ok_or_else(skipped)?.release().map(Value::from),
-            method if matches!(verb_of(method), "commit" | "rollback") => self.table.take().ok_or_else(skipped)?.value(method, &[]),
+            method if matches!(verb_of(method), "commit" | "rollback") => {
+                self.table.take().ok_or_else(skipped)?.value(method, &[])
+            }
             "invariant.$ways" => self.table.as_ref().map(Methods::verbs).ok_or_else(skipped),
             method if matches!(verb_of(method), "next" | "prev") && !self.has_position => Err(skipped()),
             method => {
