@@ -6,7 +6,8 @@ break, unless not_breaking.txt says that it is refused or named as not tested. T
 and has to hold. `Handles` does the same for the verbs of transactions and snapshots, and `Contract` for the fields of the contract.
 
 By default a sample runs that has every row and column. MATRIX_SEED draws another one. MATRIX_CELLS runs all cells that match a pattern
-like those of not_breaking.txt: '* * *', or 'has,scan folder/* node'.
+like those of not_breaking.txt: '* * *', or 'has,scan folder/* node'. With MATRIX_PAIRWISE=1 the languages take turns among
+those cells, so that every pair of row, column and language still runs. Five consecutive values of MATRIX_SEED then cover all cells.
 """
 
 import fnmatch
@@ -24,6 +25,8 @@ from tests.compiled import built
 from tests.program import FIND_ONLY, SOURCE, ProgramTest
 
 HERE = SOURCE / "tests/matrix"
+SEED = int(os.environ.get("MATRIX_SEED", "1"))
+PAIRWISE = os.environ.get("MATRIX_PAIRWISE") == "1"
 PROGRAMS = {"node": ["node", str(HERE / "store.js")], "python": ["python3", str(HERE / "store.py")], "c++": [os.environ["MATRIX_STORE"]]}
 TOOLS = {"go": "go", "rust": "cargo"}  # these stores are built by the test
 VERBS, *FAULTS = subprocess.check_output(PROGRAMS["c++"], text=True).splitlines()
@@ -77,6 +80,10 @@ class Cell(NamedTuple):
             return host in ("table", "concurrent", "connect", "shared", "folder", "cluster") and fault not in SCHEDULERS
         return self.language != "c++" or not self.column.startswith(NOT_IN_CPP)
 
+    def has_its_turn(self) -> bool:
+        languages = [language for language in (*PROGRAMS, *TOOLS) if self._replace(language=language).exists()]
+        return self.language == languages[(ROWS.index(self.row) + COLUMNS.index(self.column) + SEED) % len(languages)]
+
     def expected(self) -> str:
         return next((line[3] for line in NOT_BREAKING if self.matches(line[:3])), "breaks")
 
@@ -84,11 +91,11 @@ class Cell(NamedTuple):
 NOT_BREAKING = [line.split() for line in (HERE / "not_breaking.txt").read_text().splitlines() if line and not line.startswith("#")]
 
 
-def chosen_cells(languages: tuple[str, ...] = (*PROGRAMS, *TOOLS), sampled: tuple[str, ...] = (*COLUMNS,)) -> list[Cell]:
+def chosen_cells(languages: tuple[str, ...] = (*PROGRAMS, *TOOLS), sampled: tuple[str, ...] = (*COLUMNS,), pairwise: bool = PAIRWISE) -> list[Cell]:
     cells = [cell for cell in map(Cell._make, itertools.product(ROWS, COLUMNS, languages)) if cell.exists()]
     if pattern := os.environ.get("MATRIX_CELLS"):
-        return [cell for cell in cells if cell.matches(pattern.split())]
-    draws = random.Random(int(os.environ.get("MATRIX_SEED", "1")))
+        return [cell for cell in cells if cell.matches(pattern.split()) and (not pairwise or cell.has_its_turn())]
+    draws = random.Random(SEED)
     cells.sort(key=lambda _: draws.random())
     sample: list[Cell] = []
     for column in sampled:
@@ -184,7 +191,7 @@ class AfterTheFault(Matrix):
     def cells(self) -> list[Cell]:
         # After corruption a store may lose any write, so an empty one is not wrong.
         columns = [column for column in FAULTS if column.startswith(("folder/", "table/")) and column != "folder/corruption"]
-        cells = [cell for cell in chosen_cells(("python",), (*columns,)) if cell.column in columns and cell.expected() == "breaks"]
+        cells = [cell for cell in chosen_cells(("python",), (*columns,), pairwise=False) if cell.column in columns and cell.expected() == "breaks"]
         return cells if "MATRIX_CELLS" in os.environ else [*{cell.column: cell for cell in reversed(cells)}.values()]
 
     def test_each_cell_breaks_or_is_listed(self) -> None:
@@ -231,7 +238,7 @@ class Handles(Matrix):
                    "connect/causal": self.STEPS, "network/heavy": self.VIEWS}
         cells = [Cell(row, column, "node") for column, rows in columns.items() for row in rows]
         pattern = os.environ.get("MATRIX_CELLS")
-        return [cell for cell in cells if cell.matches(pattern.split())] if pattern else cells[int(os.environ.get("MATRIX_SEED", "1")) % 13::13]
+        return [cell for cell in cells if cell.matches(pattern.split())] if pattern else cells[SEED % 13::13]
 
 
 class Contract(ProgramTest):
