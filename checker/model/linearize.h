@@ -35,7 +35,7 @@ class Linearizer {
  public:
   Linearizer(std::vector<State>& states, const Step& step, const Merge& merge)
       : states_(states), step_(step), merge_(merge) {
-    frontier_[0] = std::move(states);
+    frontier_[0].swap(states);
   }
 
   [[nodiscard]] Linearized run(const std::vector<CallSpan>& spans) {
@@ -58,7 +58,6 @@ class Linearizer {
       if (frontier_.empty()) return {Linearized::Answer::kNoOrder, span->call};
       steps_ -= std::min(steps_, kStepsOfACall);
     }
-    states_.clear();
     for (auto& [done, states] : frontier_) {
       for (State& state : states) add(states_, std::move(state));
     }

@@ -209,7 +209,8 @@ class Server {
       std::setvbuf(stdout, buffer.data(), _IOLBF, buffer.size());
     }
     give(id, backend_.reset(run), [&] {
-      return run.api_options ? api_answer(id, api_->api_offer_of_run()) : plain_answer(id);
+      return api_ != nullptr && run.api_options ? api_answer(id, api_->api_offer_of_run())
+                                                : plain_answer(id);
     });
   }
 
