@@ -149,6 +149,8 @@ void TourDraws::use_handle(const Invocation& opener, const Datum& key, const Dat
   const Datum handle = last_handle();
   // A snapshot that is taken only at its first read shows this write.
   if (opened_by == kSnapshot && held.is_null()) add_if_offered(kPut, {key, arguments_.value()});
+  // The later reads of a transaction show only its own writes.
+  if (opened_by == kBegin) add({kGet}, {key}, handle);
   if (opens_table(opened_by)) {
     for (const Invocation& method : methods_of_handle(opener, menu_)) {
       if (can_call(method.verb)) add_call_of_handle(method, handle, key, held);
