@@ -178,12 +178,13 @@ void ThreadsScheduler::Impl::work(Worker& worker) {
   worker.held = &lock;
   while (true) {
     worker.has_task.wait(lock, [&] { return worker.task != nullptr || worker.quits; });
-    if (worker.task == nullptr) return;
+    if (worker.task == nullptr) break;
     Task& task = *std::exchange(worker.task, nullptr);
     worker.running = &task;
     run_body(task);
     worker.running = nullptr;
   }
+  worker.held = nullptr;
 }
 
 void ThreadsScheduler::Impl::run_body(Task& task) {
