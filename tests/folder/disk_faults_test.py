@@ -5,6 +5,7 @@ With CAUSALCHECK_LONG=1 (scripts/nightly durability) the correct engine goes thr
 
 import json
 import shlex
+import shutil
 import sys
 from typing import Any
 
@@ -94,6 +95,22 @@ class Upgrades(DiskTest):
     def test_what_cannot_apply_is_refused(self) -> None:
         self.assertIn("a store made from a folder", self.sh("causalcheck fuzz memory --upgrade-from old", 3))
         self.assertIn("--upgrade-from", self.sh(f"causalcheck fuzz {shlex.quote('exec:' + engine())} --faults upgrade", 3))
+
+
+class Expiry(DiskTest):
+    def backend(self, bug: str) -> str:
+        self.needs(shutil.which("node"), "node")
+        return f"node {SOURCE}/tests/folder/expiring_store.js {bug}"
+
+    def test_a_recovery_has_to_keep_each_time_to_live(self) -> None:
+        for bug, fault in ("forgets", "crash"), ("shortens", "power-loss"), ("forgets", "io-error"):
+            with self.subTest(f"{bug} {fault}"):
+                result = self.campaign(self.backend(bug), f"--faults {fault} --seed 1 --runs 200 --topics 4 --events 20", 1)
+                self.sh(f"causalcheck replay {self.artifact(result)} --times 1", 1)
+
+    def test_no_restart_turns_the_clock_back(self) -> None:
+        runs = 200 if IS_LONG else 12
+        self.campaign(self.backend("none"), f"--faults crash,power-loss,io-error --seed 1 --runs {runs} --topics 4 --events 20", 0)
 
 
 class WholeLife(DiskTest):

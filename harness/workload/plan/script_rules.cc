@@ -380,11 +380,12 @@ Attempt<void> validate_script(const Plan& plan) {
       problem = fmt::format("puts {} to {} again; a read could not tell which put it shows",
                             causalcheck::quoted(*step.value), shown(step.key));
     }
-    // The final reads of Maelstrom's workloads are operations.
-    const bool is_final_request = i > settle && entry.is(Verb::kInvoke) &&
-                                  entry.invocation.verb == ApiVerb::kOperation &&
-                                  plan.script[settle].timing.wait_ms;
-    if (i > settle && !can_be_repeated(entry) && !is_final_request &&
+    // The final reads of Maelstrom's workloads are operations. Off a network, a wait may follow.
+    const bool is_of_ending =
+        i > settle && entry.is(Verb::kInvoke) &&
+        entry.invocation.verb ==
+            (plan.script[settle].timing.wait_ms ? ApiVerb::kOperation : ApiVerb::kWait);
+    if (i > settle && !can_be_repeated(entry) && !is_of_ending &&
         !(follows_damage(plan.script, settle) && is_plain_write(entry))) {
       problem = "follows settle, and is not a plain read";
     }

@@ -348,6 +348,7 @@ class ApiScriptMaker {
     read_all_keys();
     read_whole_store();
     add_final_reads();
+    if (expires && calls_.add_wait_after_restarts()) read_all_keys();
   }
 
   // Few runs get these, since each takes as long as many runs. A new process shows data that lived

@@ -108,7 +108,10 @@ Invocation& CallDraws::add_call(const Invocation& method, const std::string& cli
 
 void CallDraws::add_drawn_call(const Invocation& method, const std::string& client) {
   const ApiVerbRow& row = row_of(method.verb);
-  if (method.verb == ApiVerb::kWait) return add_wait();
+  if (method.verb == ApiVerb::kWait) {
+    if (!restarts_reset_clock()) add_wait();
+    return;
+  }
   Invocation& call = add_call(method, client);
   if (method.verb == ApiVerb::kOperation) {
     call.arguments = arguments_.arguments_of(menu_.offer.operations[method.way], client);
@@ -133,13 +136,24 @@ void CallDraws::put_into_namespace(Invocation& call) {
   call.arguments = Datum::of_list(std::move(arguments));
 }
 
+bool CallDraws::restarts_reset_clock() const {
+  return menu_.pools.moves_clock && faults_.restarts_process();
+}
+
+bool CallDraws::add_wait_after_restarts() {
+  const bool has_ending = settle_in(plan_.script) < plan_.script.size();
+  if (!restarts_reset_clock() || has_ending || !menu_.offer.settles) return false;
+  add_call({ApiVerb::kSettle}, "A");  // an I/O error can cause a restart until then
+  add_wait();
+  return true;
+}
+
 // On the real clock, one short wait shows a time to live that was taken in a smaller unit.
 void CallDraws::add_wait() {
   constexpr std::array<std::uint32_t, 8> kWaits{4000,   7000,   13'000,    13'000,
                                                 30'000, 63'000, 3'603'000, kLongTtlMs + 3000};
   if (methods_.uses(ApiVerb::kEnqueue)) return add_redelivery_wait();
   const bool is_moved = menu_.pools.moves_clock;
-  if (is_moved && faults_.restarts_process()) return;
   if (!is_moved && (std::exchange(has_waited_, true) || !draws_.one_in(4))) return;
   // A value outlives two such waits only if a write between them has renewed it.
   const double most_of_ttl = std::min<double>(std::ceil(0.7 * menu_.contract.ttl_ms), kLongTtlMs);

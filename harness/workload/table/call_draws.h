@@ -60,6 +60,9 @@ class CallDraws {
   void add_pause();
   /// Waits until a queue has redelivered what was not acknowledged.
   void add_redelivery_wait();
+  /// A new process has the real clock again, so a run with restarts moves the clock only after the
+  /// last one. Ends the faults of such a run and waits. False for any other run.
+  [[nodiscard]] bool add_wait_after_restarts();
 
  private:
   struct Handle {
@@ -70,6 +73,7 @@ class CallDraws {
   };
 
   void put_into_namespace(Invocation& call);
+  [[nodiscard]] bool restarts_reset_clock() const;
   void add_wait();
   void end_handle(std::size_t place, const Invocation& method);
   void use_handle();

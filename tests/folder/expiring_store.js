@@ -1,0 +1,37 @@
+// expiring_store.js BUG: a store with expiry. With the bug `forgets` or `shortens`, only an unclean restart changes a time to live.
+'use strict';
+const fs = require('node:fs');
+const api = require('../../libraries/node/api.js');
+
+const NEVER = 1e18;
+const recovered = {none: (until) => until, forgets: () => NEVER, shortens: (until) => until - 7000}[process.argv[2]];
+
+function sync(path) {
+  const file = fs.openSync(path, 'r');
+  try {
+    fs.fsyncSync(file);
+  } finally {
+    fs.closeSync(file);
+  }
+}
+
+api.serve(({folder, now}) => {
+  const saved = fs.readdirSync(folder).includes('state') ? JSON.parse(fs.readFileSync(`${folder}/state`, 'utf8')) : {entries: []};
+  const map = new Map(saved.entries.map(([key, {value, until}]) => [key, {value, until: saved.isClean ? until : recovered(until)}]));
+  function save(isClean = false) {
+    for (const [key, {until}] of map) if (until <= now()) map.delete(key);
+    fs.writeFileSync(`${folder}/new`, JSON.stringify({isClean, entries: [...map]}));
+    sync(`${folder}/new`);
+    fs.renameSync(`${folder}/new`, `${folder}/state`);
+    sync(folder);
+  }
+  function put(key, value, ms = NEVER) {
+    map.set(key, {value, until: now() + ms});
+    save();
+  }
+  function get(key) {
+    if (map.get(key)?.until <= now()) save();
+    return map.get(key)?.value;
+  }
+  return {put, get, putExpiring: put, close: () => save(true), contract: {evicts: false}};
+}, {folder: true, clock: true});
