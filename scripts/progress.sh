@@ -1,6 +1,8 @@
 # shellcheck shell=bash
 # Sourced by the scripts beside it. Shows how far a set-up or build is, and keeps the output of its tools in a log.
 
+preset=release  # the one that is built
+
 # start_log FILE
 start_log() {
   progress_log=$1
@@ -12,7 +14,7 @@ start_log() {
 work_of() {
   local object=${1#*Building CXX object } sources=() cost_of_headers=20000
   [ "$object" != "$1" ] || { echo 0 && return; }
-  local unit=build/release/${object%.o}
+  local unit=build/$preset/${object%.o}
   [ ! -f "$unit" ] || mapfile -t sources < <(sed -n 's/^#include "\(.*\)"$/\1/p' "$unit")
   echo $((cost_of_headers + $(cat /dev/null "${sources[@]}" | wc -c)))
 }
@@ -46,9 +48,9 @@ with_progress() {
   return $status
 }
 
-# build_with_progress TARGET...: of the preset `release`, which has to be configured.
+# build_with_progress TARGET...: of `preset`, which has to be configured.
 build_with_progress() {
   local line all_work=0
-  while IFS= read -r line; do all_work=$((all_work + $(work_of "$line"))); done < <(ninja -C build/release -n "$@" 2>&1)
-  with_progress scripts/build release "$@"
+  while IFS= read -r line; do all_work=$((all_work + $(work_of "$line"))); done < <(ninja -C "build/$preset" -n "$@" 2>&1)
+  with_progress scripts/build "$preset" "$@"
 }
