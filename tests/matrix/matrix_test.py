@@ -187,6 +187,7 @@ class AfterTheFault(Matrix):
     """The cells above may break before their fault has hit. What follows a fault is the same in all languages, so one stands for them."""
 
     test_no_control_breaks = test_the_list_excuses_no_silent_cell = None
+    NAMED = ("ack", "length")  # a queue may deliver any message again after a fault
 
     def cells(self) -> list[Cell]:
         # After corruption a store may lose any write, so an empty one is not wrong.
@@ -194,9 +195,17 @@ class AfterTheFault(Matrix):
         cells = [cell for cell in chosen_cells(("python",), (*columns,), pairwise=False) if cell.column in columns and cell.expected() == "breaks"]
         return cells if "MATRIX_CELLS" in os.environ else [*{cell.column: cell for cell in reversed(cells)}.values()]
 
+    def checked_cells(self, host: str) -> list[Cell]:
+        return [cell for cell in self.cells() if cell.column.startswith(host) and cell.row not in self.NAMED]
+
+    def test_what_is_not_checked_after_a_fault_is_named(self) -> None:
+        for cell in (cell for cell in self.cells() if cell.row in self.NAMED):
+            with self.subTest(" ".join(cell)):
+                self.assertRegex(self.sh(self.command(cell._replace(row="none"), [cell.row], 12)), "not tested +duplicates after a fault")
+
     def test_each_cell_breaks_or_is_listed(self) -> None:
         """The verb is wrong only in a process that has found the files of an earlier one."""
-        for cell in (cell for cell in self.cells() if cell.column.startswith("folder/")):
+        for cell in self.checked_cells("folder/"):
             with self.subTest(" ".join(cell)):
                 command = self.command(cell, [cell.row], 600).removeprefix("causalcheck ").replace("--out ''", "--out out")
                 self.env["MATRIX_AFTER_RESTART"] = "1"
@@ -213,12 +222,9 @@ class AfterTheFault(Matrix):
 
     def test_each_verb_is_decided_after_each_fault_of_a_request(self) -> None:
         """A store cannot tell that such a fault has hit. A decided result is one that the checker could have rejected."""
-        for cell in (cell for cell in self.cells() if cell.column.startswith("table/")):
+        for cell in self.checked_cells("table/"):
             with self.subTest(" ".join(cell)):
                 command = self.command(cell._replace(row="none"), [cell.row], 60).removeprefix("causalcheck ")
-                if cell.row in ("ack", "length"):  # a queue may deliver any message again after a fault
-                    self.assertRegex(self.sh(f"causalcheck {command}"), "not tested +duplicates after a fault")
-                    continue
                 verbs = self.result(command)["decided"]["after_faults"][cell.column.split("/")[1]]
                 self.assertIn({"way": "has", "handleWay": "snapshot", "commitWay": "commit", "option": "has", "namespace": "get"}.get(cell.row, cell.row), verbs)
 
