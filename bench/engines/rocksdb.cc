@@ -6,6 +6,7 @@
 
 #include <stdexcept>
 
+#include "adapters/stores/rocksdb/rocksdb_open.h"
 #include "bench/engines/counters.h"
 #include "bench/engines/engine.h"
 
@@ -99,9 +100,9 @@ Database open_rocksdb(const Setup& setup) {
   table.block_size = setup.options.at("block_size");
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   options.listeners.push_back(std::make_shared<CompactionCounter>());
-  rocksdb::DB* db = nullptr;
-  check(rocksdb::DB::Open(options, setup.folder, &db));
-  return Database(db);
+  std::unique_ptr<rocksdb::DB> db;
+  check(causalcheck::open_rocksdb_into(db, options, setup.folder));
+  return db;
 }
 
 class Rocks : public Engine {

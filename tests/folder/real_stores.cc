@@ -25,6 +25,7 @@
 #include <vector>
 
 #include "adapters/folder/folder_store.h"
+#include "adapters/stores/rocksdb/rocksdb_open.h"
 #include "harness/run/schedule/steady_runtime.h"
 #include "harness/support/files/file_descriptor.h"
 #include "harness/support/files/temporary_folder.h"
@@ -115,9 +116,7 @@ class RealLsm final : public RealStore {
     options.create_if_missing = true;
     options.write_buffer_size = 64U << 10U;  // its minimum
     writing_.sync = mode != "no";
-    Db* opened = nullptr;
-    require(Db::Open(options, folder, &opened));
-    db_.reset(opened);
+    require(open_rocksdb_into(db_, options, folder));
   }
 
  private:
