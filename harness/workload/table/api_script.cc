@@ -470,6 +470,8 @@ class ApiScriptMaker {
     });
     weigh_methods();
     calls_.add_calls();
+    // The last restart has given all messages back, and so hides a nack that did not.
+    if (faults_.restarts_process() && menu_has(menu_, ApiVerb::kNack)) calls_.add_nacked_delivery();
     add_drain();
   }
 

@@ -165,6 +165,12 @@ void CallDraws::add_wait() {
   add_call({ApiVerb::kWait}, "A").arguments = Datum::of_list({ms, is_late});
 }
 
+void CallDraws::add_nacked_delivery() {
+  if (!menu_.offer.has_acks || !menu_has(menu_, ApiVerb::kDequeue)) return;
+  add_drawn_call(first_way_of(menu_, ApiVerb::kDequeue), "A");
+  end_handle(handles_.size() - 1, first_way_of(menu_, ApiVerb::kNack));
+}
+
 void CallDraws::end_handle(std::size_t place, const Invocation& method) {
   const Handle handle = handles_[place];
   handles_.erase(handles_.begin() + static_cast<std::ptrdiff_t>(place));

@@ -60,6 +60,8 @@ class CallDraws {
   void add_pause();
   /// Waits until a queue has redelivered what was not acknowledged.
   void add_redelivery_wait();
+  /// Takes a message from the queue, and gives it back.
+  void add_nacked_delivery();
   /// A new process has the real clock again, so a run with restarts moves the clock only after the
   /// last one. Ends the faults of such a run and waits. False for any other run.
   [[nodiscard]] bool add_wait_after_restarts();
