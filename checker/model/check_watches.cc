@@ -3,6 +3,7 @@
 // Values may repeat, so a notification is attributed to the earliest write that it can stand for.
 // That is the reading which leaves the most for later notifications.
 #include <algorithm>
+#include <array>
 #include <span>
 #include <string>
 #include <utility>
@@ -83,6 +84,13 @@ class WatchCheck {
     return change.is_real && change.start > opening_.end && covers(change.key) && !may_be_cut;
   }
 
+  /// Whether `fault` had ended with a new process of the store before the watch was opened.
+  [[nodiscard]] bool has_recovered_from(const FaultWindow& fault) const {
+    constexpr std::array kRestarts{"crash", "power-loss", "io-error", "upgrade", "restart"};
+    return contract_.is_in_folder && fault.end < opening_.start &&
+           std::ranges::count(kRestarts, fault.kind) > 0;
+  }
+
   void take(const ApiCall& call) {
     const Datum& result = call.reply.result;
     const std::vector<Datum>& events = result["events"].items();
@@ -97,9 +105,11 @@ class WatchCheck {
       for (auto event = first; event != last; ++event) take_event(*event, {first, last});
       first = last;
     }
-    const auto is_later = [&call](const FaultWindow& fault) { return fault.start > call.end; };
+    const auto is_harmless = [&](const FaultWindow& fault) {
+      return fault.start > call.end || has_recovered_from(fault);
+    };
     const bool has_had_time =
-        result["timed_out"].is_true() && std::ranges::all_of(history_.faults, is_later);
+        result["timed_out"].is_true() && std::ranges::all_of(history_.faults, is_harmless);
     if (has_had_time && has_seen_all_) check_silence(call.invocation.arguments.at(0));
   }
 

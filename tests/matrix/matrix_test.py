@@ -220,6 +220,17 @@ class AfterTheFault(Matrix):
                                                 "backend": f"exec:node {HERE}/store.js folder {row} put get watch"}))
             self.sh("causalcheck replay plan.json --times 1", code)
 
+    def test_a_restart_excuses_only_the_watches_before_it(self) -> None:
+        watch, crash = {"invoke": "watch", "args": ["a"], "handle": 1}, {"inject": "crash"}
+        for row, start, code in ("none", [crash, watch], 0), ("watch", [crash, watch], 1), ("watch", [watch, crash], 0):
+            script = [*start, {"invoke": "put", "args": ["a", "v1"]}, {"invoke": "catchUp", "args": ["a"], "on": 1}, {"invoke": "get", "args": ["a"]}]
+            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "script": script,
+                                                "backend": f"exec:node {HERE}/store.js folder {row} put get watch"}))
+            self.sh("causalcheck replay plan.json --times 1", code)
+
+    def test_a_nack_is_checked_after_the_last_restart(self) -> None:
+        self.sh("MATRIX_AFTER_RESTART=1 " + self.command(Cell("nack", "folder/crash", "python"), ["nack"], 100), 1)
+
     def test_each_verb_is_decided_after_each_fault_of_a_request(self) -> None:
         """A store cannot tell that such a fault has hit. A decided result is one that the checker could have rejected."""
         for cell in self.checked_cells("table/"):

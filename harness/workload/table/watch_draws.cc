@@ -61,14 +61,19 @@ void WatchDraws::note_new_calls() {
   for (; noted_ < plan_.script.size(); ++noted_) {
     const ScriptEntry& entry = plan_.script[noted_];
     const Invocation& call = entry.invocation;
+    const bool restarts =
+        menu_.contract.is_in_folder && std::ranges::any_of(entry.faults, [](const auto& fault) {
+          return kFaultsOfFolder.contains(fault.kind);
+        });
     std::vector<Datum> keys;
     if (entry.is(Verb::kInvoke) && row_of(call.verb).writes) {
       static_cast<void>(
           with_keys(call, [&keys](const Datum& key) { return keys.emplace_back(key); }));
     }
     for (Drawn& watch : watches_) {
-      // A fault may end a watch, so it is resumed in any case.
-      const bool ends = call.verb == ApiVerb::kReopen || (!entry.faults.empty() && can_resume());
+      // A fault may end a watch, so it is resumed in any case. After a restart a new one is opened.
+      const bool ends =
+          call.verb == ApiVerb::kReopen || restarts || (!entry.faults.empty() && can_resume());
       watch.is_open = watch.is_open && !ends;
       if (row_of(call.verb).reach == ApiReach::kStore) continue;
       for (const Datum& key : keys) {
