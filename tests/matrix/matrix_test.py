@@ -193,6 +193,8 @@ class AfterTheFault(Matrix):
         # After corruption a store may lose any write, so an empty one is not wrong.
         columns = [column for column in FAULTS if column.startswith(("folder/", "table/")) and column != "folder/corruption"]
         cells = [cell for cell in chosen_cells(("python",), (*columns,), pairwise=False) if cell.column in columns and cell.expected() == "breaks"]
+        if PAIRWISE:  # here the faults take turns
+            cells = [cell for cell in cells if (ROWS.index(cell.row) + sorted(columns).index(cell.column) + SEED) % 4 == 0]
         return cells if "MATRIX_CELLS" in os.environ else [*{cell.column: cell for cell in reversed(cells)}.values()]
 
     def checked_cells(self, host: str) -> list[Cell]:
