@@ -1,6 +1,7 @@
 #include "harness/run/record/payload.h"
 
 #define XXH_INLINE_ALL
+#define XXH_NO_INLINE_HINTS 1  // under -Og, g++ rejects the forced inlining of current xxHash
 #include <xxhash.h>
 
 #include <bit>
