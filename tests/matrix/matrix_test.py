@@ -201,7 +201,7 @@ class AfterTheFault(Matrix):
         return [cell for cell in self.cells() if cell.column.startswith(host) and cell.row not in self.NAMED]
 
     def test_what_is_not_checked_after_a_fault_is_named(self) -> None:
-        for cell in (cell for cell in self.cells() if cell.row in self.NAMED):
+        for cell in [cell for cell in self.cells() if cell.row in self.NAMED] or [Cell("ack", "table/drop-answer", "python")]:
             with self.subTest(" ".join(cell)):
                 self.assertRegex(self.sh(self.command(cell._replace(row="none"), [cell.row], 12)), "not tested +duplicates after a fault")
 
