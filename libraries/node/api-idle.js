@@ -61,7 +61,7 @@ function adopt(timeout, world) {
   adopted.push(Object.assign(timeout, {_idleTimeout: DELAY_MAX, refresh: () => timer.refresh() && timeout}));
 }
 
-/** A job of `crypto` is asynchronous if it gets `ondone`, which happens after the hook. @param {any} job */
+/** A job of `crypto` or `fs` is asynchronous if it gets `ondone`, which happens after the hook. @param {any} job */
 function awaitJob(job) {
   Object.defineProperty(job, 'ondone', {configurable: true, set(ondone) {
     let isRunning = true;
@@ -83,8 +83,8 @@ function noteResource(_id, type, _trigger, resource) {
   if (type === 'TickObject') hasTicks = true;
   else if (type === 'Timeout' && resource._onTimeout && !isFromRunner(here())) adopt(resource, runtime.world);
   else if (type === 'Immediate') pending.push(() => resource._destroyed === false);
+  else if (type.endsWith('REQUEST') || (type === 'FSREQCALLBACK' && resource.run)) awaitJob(resource);
   else if (type.startsWith('FSREQ') || type === 'FILEHANDLECLOSEREQ') pending.push(hasFileRequests);
-  else if (type.endsWith('REQUEST')) awaitJob(resource);
   else if (Object.hasOwn(OUTSIDE, type)) noteOutside(OUTSIDE[type], resource);
 }
 
