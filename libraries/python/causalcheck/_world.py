@@ -382,7 +382,9 @@ class Loop(VirtualLoop, asyncio.SelectorEventLoop):
 
     def cancel_all(self) -> None:
         self.abandon_jobs()
-        for task in sorted(asyncio.all_tasks(self), key=hash):
+        # In Python 3.15, all_tasks misses the tasks that a Worker has made.
+        pending = {task for task in self.tasks.values() if not task.done()}
+        for task in sorted(asyncio.all_tasks(self) | pending, key=hash):
             task.cancel()
         while self.timers:
             self.timers.pop().cancel()
