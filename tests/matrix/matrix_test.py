@@ -187,7 +187,15 @@ class AfterTheFault(Matrix):
     """The cells above may break before their fault has hit. What follows a fault is the same in all languages, so one stands for them."""
 
     test_no_control_breaks = test_the_list_excuses_no_silent_cell = None
-    NAMED = ("ack", "length")  # a queue may deliver any message again after a fault
+
+    @staticmethod
+    def gap_of(cell: Cell) -> str:
+        """What the summary has to name, if the verb cannot be checked after the fault."""
+        if cell.row in ("ack", "length"):  # a queue may deliver any message again
+            return "duplicates after a fault"
+        if cell.matches(["begin,commit,commitWay,rollback", "*/late-request", "*"]):  # the request could join the transaction
+            return "pairs of verb and fault: begin after late-request"
+        return ""
 
     def cells(self) -> list[Cell]:
         # After corruption a store may lose any write, so an empty one is not wrong.
@@ -198,12 +206,12 @@ class AfterTheFault(Matrix):
         return cells if "MATRIX_CELLS" in os.environ else [*{cell.column: cell for cell in reversed(cells)}.values()]
 
     def checked_cells(self, host: str) -> list[Cell]:
-        return [cell for cell in self.cells() if cell.column.startswith(host) and cell.row not in self.NAMED]
+        return [cell for cell in self.cells() if cell.column.startswith(host) and not self.gap_of(cell)]
 
     def test_what_is_not_checked_after_a_fault_is_named(self) -> None:
-        for cell in [cell for cell in self.cells() if cell.row in self.NAMED] or [Cell("ack", "table/drop-answer", "python")]:
+        for cell in [cell for cell in self.cells() if self.gap_of(cell)] or [Cell("ack", "table/drop-answer", "python")]:
             with self.subTest(" ".join(cell)):
-                self.assertRegex(self.sh(self.command(cell._replace(row="none"), [cell.row], 12)), "not tested +duplicates after a fault")
+                self.assertRegex(self.sh(self.command(cell._replace(row="none"), [cell.row], 12)), f"not tested +{self.gap_of(cell)}")
 
     def test_each_cell_breaks_or_is_listed(self) -> None:
         """The verb is wrong only in a process that has found the files of an earlier one."""
@@ -237,9 +245,13 @@ class AfterTheFault(Matrix):
         """A store cannot tell that such a fault has hit. A decided result is one that the checker could have rejected."""
         for cell in self.checked_cells("table/"):
             with self.subTest(" ".join(cell)):
-                command = self.command(cell._replace(row="none"), [cell.row], 60).removeprefix("causalcheck ")
-                verbs = self.result(command)["decided"]["after_faults"][cell.column.split("/")[1]]
-                self.assertIn({"way": "has", "handleWay": "snapshot", "commitWay": "commit", "option": "has", "namespace": "get"}.get(cell.row, cell.row), verbs)
+                verb = {"way": "has", "handleWay": "snapshot", "commitWay": "commit", "option": "has", "namespace": "get"}.get(cell.row, cell.row)
+                for runs in 60, 600:
+                    command = self.command(cell._replace(row="none"), [cell.row], runs).removeprefix("causalcheck ")
+                    verbs = self.result(command)["decided"]["after_faults"][cell.column.split("/")[1]]
+                    if verb in verbs:
+                        break
+                self.assertIn(verb, verbs)
 
 
 class Handles(Matrix):
