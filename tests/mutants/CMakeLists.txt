@@ -3,7 +3,7 @@
 # ctest passes when the mutant is killed.
 
 # The checker's objects must stand apart, also where everything else builds in unity.
-set_target_properties(causalcheck_checker PROPERTIES UNITY_BUILD OFF)
+set_target_properties(causalcheck_checker causalcheck_document_checker PROPERTIES UNITY_BUILD OFF)
 
 add_custom_target(mutants)
 
