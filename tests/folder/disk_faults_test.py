@@ -108,6 +108,12 @@ class Expiry(DiskTest):
                 result = self.campaign(self.backend(bug), f"--faults {fault} --seed 1 --runs 200 --topics 4 --events 20", 1)
                 self.sh(f"causalcheck replay {self.artifact(result)} --times 1", 1)
 
+    def test_crash_images_show_a_time_to_live(self) -> None:
+        for bug in "unsaved", "shortens":
+            with self.subTest(bug):
+                result = self.campaign(self.backend(bug), "--faults crash --seed 4 --runs 41 --shard 1/4", 1)  # only those with images
+                self.sh(f"causalcheck replay {self.artifact(result)} --times 1", 1)
+
     def test_no_restart_turns_the_clock_back(self) -> None:
         runs = 200 if IS_LONG else 12
         self.campaign(self.backend("none"), f"--faults crash,power-loss,io-error --seed 1 --runs {runs} --topics 4 --events 20", 0)

@@ -1,10 +1,12 @@
 // expiring_store.js BUG: a store with expiry. With the bug `forgets` or `shortens`, only an unclean restart changes a time to live.
+// With `unsaved`, only the next write saves an `expire`.
 'use strict';
 const fs = require('node:fs');
 const api = require('../../libraries/node/api.js');
 
 const NEVER = 1e18;
-const recovered = {none: (until) => until, forgets: () => NEVER, shortens: (until) => until - 7000}[process.argv[2]];
+const bug = process.argv[2];
+const recovered = {forgets: () => NEVER, shortens: (until) => until - 7000}[bug] ?? ((until) => until);
 
 function sync(path) {
   const file = fs.openSync(path, 'r');
@@ -33,5 +35,10 @@ api.serve(({folder, now}) => {
     if (map.get(key)?.until <= now()) save();
     return map.get(key)?.value;
   }
-  return {put, get, putExpiring: put, close: () => save(true), contract: {evicts: false}};
+  function expire(key, ms) {
+    if (get(key) === undefined) return;
+    map.get(key).until = now() + ms;
+    if (bug !== 'unsaved') save();
+  }
+  return {put, get, expire, putExpiring: put, close: () => save(true), contract: {evicts: false}};
 }, {folder: true, clock: true});

@@ -365,7 +365,7 @@ Result<std::optional<std::size_t>> FolderPlanner::find_suspect(
     const auto reads =
         std::span(judge.reads())
             .first(judge.reads().size() -
-                   (std::ranges::any_of(cases, is_damaged) ? script_.invariants() : 0));
+                   (std::ranges::any_of(cases, is_damaged) ? script_.strict_reads() : 0));
     std::string refusal;
     for (const bool in_new_process : {false, true}) {
       const Result<ImageReading> reading = disk_.read_image(image, reads, in_new_process);

@@ -1,6 +1,8 @@
 #include "harness/workload/disk/image_script.h"
 
 #include <algorithm>
+#include <array>
+#include <cmath>
 #include <map>
 #include <set>
 #include <span>
@@ -23,9 +25,10 @@ ScriptEntry entry_calling(Invocation call) {
   return {.verb = Verb::kInvoke, .invocation = std::move(call)};
 }
 
+ApiVerb verb_called_by(const ScriptEntry& entry) { return entry.invocation.verb; }
+
 bool calls_verb(const CallScript& script, ApiVerb verb) {
-  return std::ranges::any_of(
-      script, [verb](const ScriptEntry& entry) { return entry.invocation.verb == verb; });
+  return std::ranges::count(script, verb, verb_called_by) > 0;
 }
 
 // A recovery has the real clock, so nothing may depend on a moved one.
@@ -90,6 +93,26 @@ void add_reads_of_map(const ApiMenu& menu, ShapeDraws& draws, ImageScript& scrip
       entry_calling({put->verb, put->way, Datum::of_list({last_key, value}), last_space});
 }
 
+/// Repeats the gets shortly before one time to live ends, and after all have ended.
+void add_reads_around_expiry(const ApiMenu& menu, ShapeDraws& draws, ImageScript& script) {
+  if (!menu.pools.moves_clock || !menu.contract.sees_latest() || script.reads.empty()) return;
+  std::vector<double> ttls;
+  if (menu.contract.ttl_ms > 0) ttls.push_back(std::min<double>(menu.contract.ttl_ms, kLongTtlMs));
+  for (const ScriptEntry& entry : script.calls) {
+    const Invocation& call = entry.invocation;
+    if (needs_clock(call.verb)) ttls.push_back(call.arguments.items().back().number());
+  }
+  if (ttls.empty()) return;
+  CallScript gets = script.reads;
+  std::erase_if(gets,
+                [](const ScriptEntry& read) { return verb_called_by(read) != ApiVerb::kGet; });
+  for (const double ms : {0.7 * draws.pick(ttls), std::ranges::max(ttls) + 3000}) {
+    const Datum wait = Datum::of_list({Datum::of_number(std::ceil(ms)), Datum::of_boolean(false)});
+    script.reads.push_back(entry_calling({ApiVerb::kWait, {}, wait}));
+    script.reads.insert(script.reads.end(), gets.begin(), gets.end());
+  }
+}
+
 // Nothing says which of the user's operations only read, so the last few serve as reads.
 void take_last_operations(ImageScript& script) {
   const auto count = std::min(kOperationsOfAnImage, script.calls.size() / 2);
@@ -112,6 +135,9 @@ CallScript last_calls(CallScript calls, std::size_t length) {
 CallScript ImageScript::whole() const {
   CallScript script = calls;
   script.insert(script.end(), reads.begin(), reads.end());
+  // The last folder is opened on the real clock, so it must not have expired anything early.
+  std::erase_if(script,
+                [](const ScriptEntry& entry) { return verb_called_by(entry) == ApiVerb::kWait; });
   return script;
 }
 
@@ -128,7 +154,7 @@ CallScript ImageScript::up_to(const ImageCase& fault) const {
   script.back().faults = {{fault.kind}};
   script.back().draws = fault.draws;
   script.insert(script.end(), reads.begin(), reads.end());
-  if (fault.kind == FaultKind::kCorruption) script.resize(script.size() - invariants());
+  if (fault.kind == FaultKind::kCorruption) script.resize(script.size() - strict_reads());
   return script;
 }
 
@@ -136,17 +162,18 @@ CallScript ImageScript::continued_after(const ImageCase& fault) const {
   CallScript script = up_to(fault);
   CallScript more;
   if (later_write) more.push_back(*later_write);
-  const auto verb_of = [](const ScriptEntry& entry) { return entry.invocation.verb; };
-  const auto sync = std::ranges::find(calls, ApiVerb::kSync, verb_of);
+
+  const auto sync = std::ranges::find(calls, ApiVerb::kSync, verb_called_by);
   if (sync != calls.end()) more.push_back(*sync);
   more.push_back({.kind = ScriptEntry::Kind::kFault, .faults = {{fault.kind}}});
   script.insert(script.end() - std::ssize(reads), more.begin(), more.end());
   return script;
 }
 
-std::size_t ImageScript::invariants() const {
-  return static_cast<std::size_t>(std::ranges::count_if(
-      reads, [](const ScriptEntry& read) { return read.invocation.verb == ApiVerb::kInvariant; }));
+std::size_t ImageScript::strict_reads() const {
+  constexpr std::array kStrict{ApiVerb::kWait, ApiVerb::kInvariant};
+  return static_cast<std::size_t>(reads.end() -
+                                  std::ranges::find_first_of(reads, kStrict, {}, verb_called_by));
 }
 
 bool ImageScript::only_reads() const { return !is_of_api(reads) || settle_in(reads) == 0; }
@@ -202,6 +229,7 @@ ImageScript image_script_of(const CallScript& drawn, const ApiMenu& menu, std::s
   } else {
     lengthen_values(menu.pools, draws, script.calls);
     add_reads_of_map(menu, draws, script);
+    add_reads_around_expiry(menu, draws, script);
   }
   return script;
 }

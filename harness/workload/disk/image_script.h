@@ -28,9 +28,9 @@ struct ImageScript {
   /// The same, with `later_write` and another fault before the reads. A recovery that leaves a torn
   /// record in place reads well, and loses only what is written after it.
   [[nodiscard]] CallScript continued_after(const ImageCase& fault) const;
-  /// How many of `reads`, the last ones, call `invariant`. A store need not be sound after its
-  /// files were damaged, so they do not follow a corruption.
-  [[nodiscard]] std::size_t invariants() const;
+  /// How many of `reads`, the last ones, check expiry or call `invariant`. A store need not be
+  /// sound after its files were damaged, so they do not follow a corruption.
+  [[nodiscard]] std::size_t strict_reads() const;
   /// Whether the reads leave the store as it is, so that they can meet a damaged file.
   [[nodiscard]] bool only_reads() const;
 };
