@@ -111,7 +111,7 @@ class Expiry(DiskTest):
     def test_crash_images_show_a_time_to_live(self) -> None:
         for bug in "unsaved", "shortens":
             with self.subTest(bug):
-                result = self.campaign(self.backend(bug), "--faults crash --seed 4 --runs 41 --shard 1/4", 1)  # only those with images
+                result = self.campaign(self.backend(bug), "--faults crash --seed 4 --runs 2", 1)
                 self.sh(f"causalcheck replay {self.artifact(result)} --times 1", 1)
 
     def test_no_restart_turns_the_clock_back(self) -> None:

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #define XXH_INLINE_ALL
-#define XXH_NO_INLINE_HINTS 1  // under -Og, g++ rejects the forced inlining of xxHash 0.8.2
+#define XXH_NO_INLINE_HINTS 1  // under -Og, g++ rejects the forced inlining of current xxHash
 #include <xxhash.h>
 
 namespace causalcheck {

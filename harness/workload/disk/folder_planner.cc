@@ -169,6 +169,7 @@ bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
         now + (rounds_ == Rounds::kAll ? 2 * kRoundsTimeMax : std::min(share, kRoundsTimeMax));
     if (rounds_ == Rounds::kOne || !options.variety.value_or(Variety{}).events) rounds_end_ = now;
     round_ = 0;
+    tour_.reset();
     plain_menu_.pools.keys_max = kKeysOfAPlainImage;
     return begin_round(plan);
   }
@@ -211,7 +212,7 @@ void FolderPlanner::draw_run(KindOfRun kind, FaultSet faults, Plan& plan) {
 }
 
 FaultSet FolderPlanner::kinds_of_round() const {
-  return script_.only_reads() ? kinds_ : kinds_ & kCrashes;
+  return script_.only_reads() && !tour_ ? kinds_ : kinds_ & kCrashes;
 }
 
 // A run of watches, for instance, may have too few writes.
@@ -219,6 +220,7 @@ bool FolderPlanner::draw_image_script(const Plan& plan, std::uint32_t length, Sh
   constexpr int kScriptsTried = 8;
   for (int i = 0; i < kScriptsTried; ++i) {
     Plan calm{.seed = draws.below(UINT32_MAX), .clients = 1};
+    if (tour_) calm.seed = aimed_seed({.goal = *tour_}, calm.seed);
     calm.options = plan.options;
     draw_api_script(options_, *menu_, calm);
     if (table_.causes != nullptr) table_.causes->avoid(calm);
@@ -230,7 +232,7 @@ bool FolderPlanner::draw_image_script(const Plan& plan, std::uint32_t length, Sh
 }
 
 bool FolderPlanner::draw_old_store(const Plan& plan, ShapeDraws& draws) {
-  if (round_ > 0 || is_plain() || !has_old_store(options_, plan.seed) ||
+  if (round_ > 0 || tour_ || is_plain() || !has_old_store(options_, plan.seed) ||
       !menu_has(*menu_, ApiVerb::kPut) || !menu_has(*menu_, ApiVerb::kGet)) {
     return false;
   }
@@ -249,7 +251,8 @@ bool FolderPlanner::draw_old_store(const Plan& plan, ShapeDraws& draws) {
 bool FolderPlanner::begin_round(Plan& plan) {
   ShapeDraws draws(split_mix(plan.seed) + 12 + (round_ << 8U));
   const std::uint32_t length =
-      std::clamp(options_.events * draws.one_of<3>({1, 2, 4}) / 5, 2U, 200U);
+      tour_ ? kAgingCallsMax
+            : std::clamp(options_.events * draws.one_of<3>({1, 2, 4}) / 5, 2U, 200U);
   FaultSet armed = kinds_;
   if (!draw_old_store(plan, draws) && !draw_image_script(plan, length, draws)) return false;
   if (is_plain()) {
@@ -263,6 +266,18 @@ bool FolderPlanner::begin_round(Plan& plan) {
   use_script(script_.whole(), armed, plan);
   stage_ = Stage::kRecords;
   return true;
+}
+
+// The few random scripts of a short campaign may never let a rare verb change anything.
+bool FolderPlanner::begin_tour(Plan& plan) {
+  const auto writes = [](const Invocation& method) { return row_of(method.verb).writes; };
+  const bool has_rare_writes = !is_plain() && std::ranges::count_if(menu_->methods, writes) > 2;
+  if (!has_rare_writes || (kinds_ & kCrashes).empty()) return false;
+  if (!menu_has(*menu_, ApiVerb::kIncrement)) std::erase(tours_left_, Aim::Goal::kCounters);
+  if (tours_left_.empty()) return false;
+  tour_ = tours_left_.back();
+  tours_left_.pop_back();
+  return begin_round(plan);
 }
 
 void FolderPlanner::begin_run(const Plan& plan) {
@@ -336,7 +351,7 @@ bool FolderPlanner::take_next_run(Plan& plan) {
   if (continuations_.empty()) {
     const auto now = std::chrono::steady_clock::now();
     rounds_end_ = std::max(rounds_end_, now);
-    if (now == rounds_end_ || cases_.empty()) return false;
+    if (tour_ || now == rounds_end_ || cases_.empty()) return begin_tour(plan);
     ++round_;
     return begin_round(plan);
   }
@@ -355,8 +370,11 @@ Result<std::optional<std::size_t>> FolderPlanner::find_suspect(
   std::size_t images_read = 0;
   bool may_be_closed = false;
   for (const auto& cases : cases_by_image(cases_, script_.calls.size(), plan.seed)) {
+    const auto is_in_call = [&](std::size_t i) { return cases_[i].is_in_call; };
+    if (tour_ && std::ranges::all_of(cases, is_in_call)) continue;
     const bool is_owed =
-        (rounds_ != Rounds::kShareOfTime && images_read++ < kImagesLeast) || lacks_images();
+        ((tour_ || rounds_ != Rounds::kShareOfTime) && images_read++ < kImagesLeast) ||
+        lacks_images();
     const auto until = began + (is_owed ? 10 : 1) * kImagesTime;
     if (worst == ImageFlaw::kFailure || is_stopped() || std::chrono::steady_clock::now() > until)
       break;
@@ -389,7 +407,8 @@ Result<std::optional<std::size_t>> FolderPlanner::find_suspect(
     if (lacks_images()) --images_required_;
     const bool is_torn =
         std::ranges::all_of(cases, [&](std::size_t i) { return cases_[i].may_be_torn; });
-    if (round_ == 0 && is_torn && refusal.empty() && continuations_.size() < kContinuationsMax)
+    if (round_ == 0 && !tour_ && is_torn && refusal.empty() &&
+        continuations_.size() < kContinuationsMax)
       continuations_.push_back(script_.continued_after(cases_[cases.front()]));
   }
   return suspect;

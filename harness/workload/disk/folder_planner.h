@@ -14,6 +14,7 @@
 #include "harness/shrink/causes/known_causes.h"
 #include "harness/support/refusal.h"
 #include "harness/workload/disk/image_judge.h"
+#include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/plan.h"
 #include "harness/workload/survey/api_survey.h"
 #include "harness/workload/table/run_kinds.h"
@@ -78,6 +79,7 @@ class FolderPlanner {
   void choose_menu(const PlanOptions& options, KindOfRun kind, Plan& plan);
   void draw_run(KindOfRun kind, FaultSet faults, Plan& plan);
   [[nodiscard]] bool begin_round(Plan& plan);
+  [[nodiscard]] bool begin_tour(Plan& plan);
   [[nodiscard]] bool draw_image_script(const Plan& plan, std::uint32_t length, ShapeDraws& draws);
   [[nodiscard]] bool draw_old_store(const Plan& plan, ShapeDraws& draws);
   [[nodiscard]] FaultSet kinds_of_round() const;
@@ -92,6 +94,9 @@ class FolderPlanner {
   const ApiMenu* menu_ = nullptr;  // of this seed
   ImageScript script_{};
   std::uint64_t round_ = 0;  // of this seed, from 0
+  /// A tour is a round that calls each method of a family, and opens the images between the calls.
+  std::optional<Aim::Goal> tour_{};
+  std::vector<Aim::Goal> tours_left_{Aim::Goal::kCounters, Aim::Goal::kMap};
   /// Until then this seed has more rounds. The time since then was that of other seeds.
   std::chrono::steady_clock::time_point rounds_end_ = std::chrono::steady_clock::now();
   Time time_left_{};  // by a seed whose rounds ended with a failure
