@@ -373,7 +373,7 @@ class ApiScriptMaker {
           Datum::of_list({arguments_.key_at(place), arguments_.value()});
     }
     if (faults_.restarts_process() && cut_after_range_delete()) return;
-    if (!menu_has(menu_, ApiVerb::kDelete) || draws_.one_in(3)) return;
+    if (!menu_has(menu_, deleting_verb(menu_)) || draws_.one_in(3)) return;
     layout_.length /= 2;
     if (draws_.one_in(2)) calls_.add_calls();
     const std::vector<std::size_t> places = arguments_.sweep();
@@ -381,7 +381,7 @@ class ApiScriptMaker {
     const std::size_t first = draws_.one_in(2) ? 0 : draws_.below(places.size() - count + 1);
     const auto deletes_per_call = static_cast<std::uint32_t>(2 + count / layout_.length);
     for (std::size_t i = first; i < first + count; ++i) {
-      calls_.add_call(first_way_of(menu_, ApiVerb::kDelete), "A").arguments =
+      calls_.add_call(first_way_of(menu_, deleting_verb(menu_)), "A").arguments =
           Datum::of_list({arguments_.key_at(places[i])});
       if (draws_.one_in(deletes_per_call)) calls_.add_next_call("A");
     }
@@ -434,8 +434,8 @@ class ApiScriptMaker {
       return row_of(verb).writes ? model::has_known_changes(verb)
                                  : verb == ApiVerb::kMaintain || verb == ApiVerb::kReopen;
     });
-    if (menu_has(menu_, ApiVerb::kDelete) && !methods_.uses(ApiVerb::kDelete)) {
-      methods_.use(first_way_of(menu_, ApiVerb::kDelete));
+    if (menu_has(menu_, deleting_verb(menu_)) && !methods_.uses(deleting_verb(menu_))) {
+      methods_.use(first_way_of(menu_, deleting_verb(menu_)));
     }
     weigh_methods();
     WatchDraws watches(draws_, arguments_, menu_, plan_);

@@ -159,8 +159,8 @@ class Bursts : ScriptDraws {
     if (has_one_key) arguments.focus_on(key);
     add_drawn_call(method, client);
     if (method.verb == kPutIfAbsent || method.verb == kGetOrPut) {
-      if (menu_has(menu, kDelete) && (client == 0 || draws.one_in(2)))
-        add_drawn_call(first_way_of(menu, kDelete), client);
+      if (menu_has(menu, deleting_verb(menu)) && (client == 0 || draws.one_in(2)))
+        add_drawn_call(first_way_of(menu, deleting_verb(menu)), client);
     } else if (method.verb == kTake || method.verb == kRemove) {
       if (client == 0 || draws.one_in(2)) add_drawn_call(first_way_of(menu, kPut), client);
     } else if (!has_one_key) {
@@ -216,10 +216,10 @@ class Bursts : ScriptDraws {
     const bool maintains = menu_has(menu, ApiVerb::kMaintain) && draws.one_in(2);
     const ClientId readers_end = maintains ? clients_ - 1 : clients_;
     const ClientId writers = std::min(draws.between(1, 2), readers_end);
-    const bool shrinks = menu_has(menu, ApiVerb::kDelete) && draws.one_in(2);
-    for (const ApiVerb verb : {ApiVerb::kPut, ApiVerb::kDelete}) {
+    const bool shrinks = menu_has(menu, deleting_verb(menu)) && draws.one_in(2);
+    for (const ApiVerb verb : {ApiVerb::kPut, deleting_verb(menu)}) {
       for (const std::size_t place : places) {
-        if (place % stride == 0 || (verb == ApiVerb::kDelete && !shrinks)) continue;
+        if (place % stride == 0 || (verb != ApiVerb::kPut && !shrinks)) continue;
         arguments.focus_on(arguments.keys()[place]);
         const auto client = static_cast<ClientId>(place % writers);
         // The next write would hide that the last one was lost.

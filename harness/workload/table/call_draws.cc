@@ -27,6 +27,13 @@ const Invocation& first_way_of(const ApiMenu& menu, ApiVerb verb) {
   return *std::ranges::find(menu.methods, verb, &Invocation::verb);
 }
 
+ApiVerb deleting_verb(const ApiMenu& menu) {
+  for (const ApiVerb verb : {ApiVerb::kDelete, ApiVerb::kRemove, ApiVerb::kTake}) {
+    if (menu_has(menu, verb)) return verb;
+  }
+  return ApiVerb::kDelete;
+}
+
 void add_invariants(const ApiMenu& menu, CallScript& script) {
   for (const Invocation& method : menu.methods) {
     if (method.verb == ApiVerb::kInvariant)
@@ -194,8 +201,8 @@ void CallDraws::add_race() {
   if (is_focused) arguments_.focus_on(arguments_.key());
   const bool creates =
       same != nullptr && (same->verb == ApiVerb::kPutIfAbsent || same->verb == ApiVerb::kGetOrPut);
-  if (is_focused && creates && menu_has(menu_, ApiVerb::kDelete)) {
-    add_drawn_call(first_way_of(menu_, ApiVerb::kDelete), "A");
+  if (is_focused && creates && menu_has(menu_, deleting_verb(menu_))) {
+    add_drawn_call(first_way_of(menu_, deleting_verb(menu_)), "A");
   }
   std::vector<std::size_t> open;
   const auto start = [&](const std::string& client) {

@@ -17,6 +17,8 @@ namespace causalcheck {
 [[nodiscard]] bool menu_has(const ApiMenu& menu, ApiVerb verb);
 /// The menu has `verb`.
 [[nodiscard]] const Invocation& first_way_of(const ApiMenu& menu, ApiVerb verb);
+/// The verb that deletes one key: delete, unless the menu has only remove or take.
+[[nodiscard]] ApiVerb deleting_verb(const ApiMenu& menu);
 /// Appends a call of each way of the store's own check.
 void add_invariants(const ApiMenu& menu, CallScript& script);
 /// These keys begin like a namespace, and have no separator that could put them inside one.

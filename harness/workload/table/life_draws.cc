@@ -61,7 +61,7 @@ class Life : ScriptDraws {
     const bool puts = change != Change::kDeletes;
     const bool deletes = change != Change::kPuts;
     if (verb == kPut || verb == kPutMany) return !deletes;
-    if (verb == kDelete || verb == kDeleteMany || verb == kDeleteRange) return !puts;
+    if (verb == deleting_verb(menu) || verb == kDeleteMany || verb == kDeleteRange) return !puts;
     if (deletes && !menu_has(menu, kDelete)) return false;
     if (verb != kTransact) return verb == kBatch || (verb == kBegin && faults.allows_transaction());
     return (!puts || menu.contract.has_step("put")) &&

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "harness/workload/table/arguments.h"
+#include "harness/workload/table/call_draws.h"
 #include "harness/workload/table/handle_draws.h"
 
 namespace causalcheck {
@@ -115,7 +116,7 @@ void TourDraws::add_reads_of(const std::vector<Datum>& keys, const Datum& value)
     if (row.writes) add_if_offered(ApiVerb::kPut, {keys.front(), values.front()});
   }
   if (!value.is_null()) return;
-  for (const Datum& key : keys) add_if_offered(ApiVerb::kDelete, {key});
+  for (const Datum& key : keys) add_if_offered(deleting_verb(menu_), {key});
 }
 
 bool TourDraws::is_further_read(const Invocation& method) const {
@@ -199,8 +200,7 @@ void TourDraws::add_map() {
   for (std::size_t i = 0; i < methods.size(); ++i) {
     const Datum& key = keys[i % keys.size()];
     if (row_of(methods[i].verb).reach != ApiReach::kNothing) {
-      if (i >= keys.size())
-        add_if_offered(first_way(kDelete) != nullptr ? kDelete : kRemove, {key});
+      if (i >= keys.size()) add_if_offered(deleting_verb(menu_), {key});
       visit(methods[i], key, {});
     }
     const Datum value = arguments_.value();
@@ -214,7 +214,7 @@ void TourDraws::add_new_process() {
   add_if_offered(ApiVerb::kPut, {key, arguments_.value()});
   add({ApiVerb::kReopen, kInNewProcess}, {});
   add_if_offered(ApiVerb::kGet, {key});
-  add_if_offered(ApiVerb::kDelete, {key});
+  add_if_offered(deleting_verb(menu_), {key});
 }
 
 void TourDraws::add_counters() {
