@@ -137,4 +137,13 @@ bool run_burst(std::span<const ScriptEntry> entries, OffersApi& api, Recorder& r
   return true;
 }
 
+// A thread that loses its core inside a call overlaps thousands of calls, but races with one.
+void count_burst_overlaps(const History& history, Coverage& coverage) {
+  const std::vector<ApiCall>& calls = history.api_calls;
+  coverage.burst_calls += calls.size();
+  for (std::size_t i = 1; i < calls.size(); ++i) {
+    if (calls[i].start < calls[i - 1].end) ++coverage.burst_overlaps;
+  }
+}
+
 }  // namespace causalcheck

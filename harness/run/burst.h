@@ -3,6 +3,7 @@
 #include <span>
 #include <vector>
 
+#include "harness/run/call_outcomes.h"
 #include "harness/run/record/recorder.h"
 #include "harness/store/offers_api.h"
 #include "harness/workload/plan/call_script.h"
@@ -20,5 +21,11 @@ namespace causalcheck {
 /// the store has exited or hung.
 [[nodiscard]] bool run_burst(std::span<const ScriptEntry> entries, OffersApi& api,
                              Recorder& recorder, Time limit, std::size_t listings_max);
+
+/// With more calls than this for each overlap, the clients of a burst have only taken turns.
+inline constexpr std::uint64_t kBurstCallsPerOverlap = 100;
+
+/// For a run that had a burst.
+void count_burst_overlaps(const History& history, Coverage& coverage);
 
 }  // namespace causalcheck

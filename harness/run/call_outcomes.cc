@@ -44,6 +44,8 @@ void Coverage::merge(const Coverage& other) {
   expiring_writes += other.expiring_writes;
   node_messages += other.node_messages;
   node_calls += other.node_calls;
+  burst_calls += other.burst_calls;
+  burst_overlaps += other.burst_overlaps;
   lacks_delete = lacks_delete || other.lacks_delete;
   lacks_read_then_write = lacks_read_then_write || other.lacks_read_then_write;
   topics = std::max(topics, other.topics);

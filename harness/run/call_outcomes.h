@@ -98,6 +98,9 @@ struct Coverage {
   /// Of nodes in real time: the messages between them, and the calls that were made meanwhile.
   std::uint64_t node_messages = 0;
   std::uint64_t node_calls = 0;
+  /// Of runs with bursts: the calls, and those that began before the previous one had returned.
+  std::uint64_t burst_calls = 0;
+  std::uint64_t burst_overlaps = 0;
 
   void offer(CallType type) { offered_calls |= 1U << static_cast<unsigned>(type); }
   [[nodiscard]] bool offers(CallType type) const {

@@ -11,6 +11,7 @@
 #include "harness/faults/fault_powers.h"
 #include "harness/faults/long_fault_driver.h"
 #include "harness/run/api_run.h"
+#include "harness/run/burst.h"
 #include "harness/run/checked_in.h"
 #include "harness/run/decided_calls.h"
 #include "harness/run/inconclusive.h"
@@ -237,6 +238,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
       plan.topics == 1) {
     atomic.why = "a transaction needs several topics: --topics 2 or more";
   }
+  if (calls_in_bursts(plan.script) > 0) count_burst_overlaps(bare_history(), result.coverage);
   result.events = recorder_.events();
   result.switches_inside = scheduler_.switches_inside();
   result.overlaps_inside = overlaps_ != nullptr ? overlaps_->overlaps() - overlaps_before

@@ -99,6 +99,36 @@ class Rust(Python):
     test_a_result_that_changes_breaks = None  # its results are owned
 
 
+class OneCore(Language):
+    def test_threads_that_only_take_turns_leave_narrow_races_untested(self):
+        for language, is_untested in (Go, True), (Node, False):
+            with self.subTest(language.__name__):
+                program = ["taskset", "-c", str(min(os.sched_getaffinity(0))), *language.program(self)]
+                self.program = lambda program=program: program
+                lines = {one["id"] for one in self.fuzz("none", "--runs 60", 0)["not_tested"]}
+                self.assertEqual("narrow-races" in lines, is_untested, lines)
+
+
+class OtherDeletes(Language):
+    def test_remove_and_take_also_shrink_a_store(self):
+        self.write("store.py", """
+import sys
+from causalcheck import api
+def make(env):
+    rows, peak = {}, [0]
+    def take(key):
+        peak[0] = max(peak[0], len(rows))
+        if sys.argv[2] == "drops" and peak[0] > 60 and 0 < 4 * len(rows) < peak[0]: rows.popitem()
+        return rows.pop(key, None)
+    return {"put": rows.__setitem__, "get": rows.get, sys.argv[1]: take if sys.argv[1] == "take" else lambda key: take(key) is not None}
+api.serve(make, disposable=True)
+""")
+        for verb in "remove", "take":
+            for bug, code in ("none", 0), ("drops", 1):
+                with self.subTest(f"{verb} {bug}"):
+                    self.result(f"fuzz 'exec:python3 store.py {verb} {bug}' --seed 1 --runs 300 --jobs 1 {FIND_ONLY}", code)
+
+
 class Generators(Language):
     def test_a_row_that_changes_breaks(self):
         script = [call("A", "put", "a", "v1"), call("A", "put", "b", "v2"), call("A", "entries"), call("A", "get", "a")]

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "checker/model/call_errors.h"
+#include "harness/run/burst.h"
 #include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
@@ -92,7 +93,6 @@ void ReplayPass::add(const RunResult& run, const History& history) {
 std::string ReplayPass::problem() const { return went_wrong_.value_or(unanswered_); }
 
 std::string ReplayPass::difference(const Plan& plan, std::string_view sentence) const {
-  constexpr std::uint64_t kCallsForAnOverlap = 100;
   if (offer_.json.is_null()) return {};
   const auto has = [&plan](const auto& fits) { return std::ranges::any_of(plan.script, fits); };
   if (!has_closed_ &&
@@ -105,7 +105,7 @@ std::string ReplayPass::difference(const Plan& plan, std::string_view sentence) 
     return "it failed with stable_results, which the contract no longer has";
   if (!offer_.overlaps && has([](const ScriptEntry& one) { return one.start != 0; }))
     return "its calls overlapped, and this table lets none overlap";
-  if (calls_in_bursts(plan.script) > 0 && overlaps_ * kCallsForAnOverlap < calls_)
+  if (calls_in_bursts(plan.script) > 0 && overlaps_ * kBurstCallsPerOverlap < calls_)
     return "hardly any calls of its burst overlapped, which needs two free cores";
   return {};
 }

@@ -68,7 +68,8 @@ CAUSALCHECK_STORED(CallOutcomes, 0, calls, succeeded, refused, unexplained, reco
 CAUSALCHECK_STORED(Coverage, 0, offered_calls, offered_faults, offers_expiry, expiring_writes,
                    lacks_delete, lacks_read_then_write, topics, keys_alive, near_misses, api_calls,
                    left_out, decided, decided_by_option, api_errors, is_strict, untested, levels,
-                   broken_levels, decided_after_fault, is_one_seed, node_messages, node_calls);
+                   broken_levels, decided_after_fault, is_one_seed, node_messages, node_calls,
+                   burst_calls, burst_overlaps);
 CAUSALCHECK_STORED(ValueOutcomes, 0, accepted, longest_accepted, refused, shortest_refused);
 CAUSALCHECK_STORED(TestReach, 0, unsupported, cuts_clients_only, faults_above_adapter, on_threads,
                    fails_over, simulated, owns_folder, has_network);

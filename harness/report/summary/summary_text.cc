@@ -9,6 +9,7 @@
 #include "harness/campaign/gaps.h"
 #include "harness/campaign/levels/level_ladder.h"
 #include "harness/report/summary/coverage_text.h"
+#include "harness/run/burst.h"
 #include "harness/run/record/shaped_value.h"
 #include "harness/support/text/shell_word.h"
 #include "harness/support/text/words.h"
@@ -149,6 +150,12 @@ std::vector<Untested> not_tested(const CampaignSummary& summary) {
                        ? "races inside the store: no two calls overlapped there"
                        : "races inside the store: no two calls overlapped there; have it call "
                          "Runtime::yield, or run it with Execution::kThreads"});
+  } else if (summary.coverage.burst_overlaps * kBurstCallsPerOverlap <
+             summary.coverage.burst_calls) {
+    all.push_back({"narrow-races", fmt::format("narrow races: only {} of {} in bursts overlapped; "
+                                               "threads need two free cores for that",
+                                               summary.coverage.burst_overlaps,
+                                               counted(summary.coverage.burst_calls, "call"))});
   }
   for (std::size_t i = 0; i < kCallTypeCount; ++i) {
     const CallOutcomes& calls = summary.calls[i];
