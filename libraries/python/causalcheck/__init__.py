@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     import asyncio
     import subprocess
     from concurrent.futures import Future, ThreadPoolExecutor
+    from typing import TypeGuard
 
 __all__ = ["Keys", "Log", "Rejected", "Undecodable", "assert_conforms", "assert_holds", "nodes", "serve", "serve_async",
            "serve_folder"]
@@ -79,7 +80,7 @@ class Undecodable(Exception):
     """Raise it where the store reports damaged data, such as a wrong checksum. It breaks `integrity`."""
 
 
-def _is_awaitable(value: object) -> bool:
+def _is_awaitable(value: object) -> TypeGuard[Awaitable[Any]]:
     """As `inspect` has it, which takes a third of an adapter's start to import."""
     if not isinstance(value, types.GeneratorType):
         return isinstance(value, Awaitable)
@@ -100,7 +101,7 @@ def _is_async_function(function: object) -> bool:
 
 def _print_error() -> None:
     """Prints the exception that is being handled."""
-    sys.__excepthook__(*sys.exc_info())  # type: ignore[arg-type]
+    sys.__excepthook__(*sys.exc_info())
 
 
 def _take_requests() -> BinaryIO:
@@ -947,7 +948,7 @@ def _import_path(adapter: str | os.PathLike[str]) -> str:
     """PYTHONPATH with the folders of this checkout that a test runner has added to sys.path. Empty if it has added none."""
     inherited = [path for path in os.environ.get("PYTHONPATH", "").split(os.pathsep) if path]
     known = {os.path.abspath(path) for path in (*inherited, os.path.dirname(adapter))}
-    added = [os.path.relpath(path) for path in map(os.path.abspath, sys.path)
+    added = [os.path.relpath(path) for path in (os.path.abspath(entry) for entry in sys.path)
              if path not in known and os.path.isdir(path) and not path.startswith(os.path.join(sys.prefix, "lib"))]
     own = [path for path in dict.fromkeys(added) if not path.startswith("..")]
     return os.pathsep.join(own + inherited) if own and _backend_of(adapter) != os.fspath(adapter) else ""
