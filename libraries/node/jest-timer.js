@@ -6,3 +6,9 @@ globalThis.setTimeout = new Proxy(setTimeout, {apply(target, self, given) {
   const timer = Reflect.apply(target, self, given);
   return given[1] === 2 ** 31 - 1 ? timer.unref() : timer;
 }});
+
+// Nor must the interval with which Jest's reporter shows the elapsed time.
+globalThis.setInterval = new Proxy(setInterval, {apply(target, self, given) {
+  const timer = Reflect.apply(target, self, given);
+  return new Error().stack?.includes('/@jest/reporters/') ? timer.unref() : timer;
+}});

@@ -19,3 +19,5 @@ class Runner:
     lacks: Mapping[str, str] = dataclasses.field(default_factory=dict)
     skipped: str = "(?i)skip"  # a pattern for the output of a skipped test
     cost: int = 1  # of one cell, relative to a compiled store; the sample gives a costly runner fewer rows
+    # By "MODE ROW", where this runner's store behaves differently, and so deserves another verdict.
+    verdicts: Mapping[str, str] = dataclasses.field(default_factory=dict)

@@ -40,11 +40,16 @@ def has_node() -> object:
     return shutil.which("node") and (RUNNER_MODULES / "jest").exists()
 
 
+# These queues never wait, so no race is tested. A promise that nothing can settle is a provable deadlock, unlike a sleep.
+OF_PYTHON = {"simulation queue": "unknown"}
+OF_NODE = OF_PYTHON | {"simulation hang": "breaks"}
+
 RUNNERS = [
-    Runner("node", "store.cjs", has_node, functools.partial(prepare_node, "a.test.js", NODE_TEST, "node --test"), NO_SOFT, "skipped 1", 2),
+    Runner("node", "store.cjs", has_node, functools.partial(prepare_node, "a.test.js", NODE_TEST, "node --test"),
+           NO_SOFT, "skipped 1", 2, OF_NODE),
     Runner("vitest", "store.cjs", has_node, functools.partial(prepare_node, "a.test.mjs", VITEST, "node_modules/.bin/vitest run"),
-           {}, "1 skipped", 12),
+           {}, "1 skipped", 12, OF_NODE),
     Runner("jest", "store.cjs", has_node, functools.partial(prepare_node, "a.test.js", JEST, "node_modules/.bin/jest"),
-           NO_SOFT | {"skip": "a running test cannot be skipped"}, cost=8),
-    Runner("pytest", "store.py", lambda: shutil.which("pytest"), prepare_pytest, NO_SOFT, "1 skipped", 4),
+           NO_SOFT | {"skip": "a running test cannot be skipped"}, cost=8, verdicts=OF_NODE),
+    Runner("pytest", "store.py", lambda: shutil.which("pytest"), prepare_pytest, NO_SOFT, "1 skipped", 4, OF_PYTHON),
 ]

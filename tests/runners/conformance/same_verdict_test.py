@@ -50,6 +50,7 @@ def sample() -> list[Cell]:
     """Every row, and every mode of every runner. Each runner has a failure and its control; other rows go where they cost the least."""
     first = {"memory": "assertion-is-no-refusal", "folder": "control", "simulation": "control"}
     chosen = [cell for cell in CELLS if cell.row.name == first[cell.mode]]
+    chosen += [cell for cell in CELLS if cell.name == "jest simulation hang"]  # Jest's own timers can hide a deadlock
     spent: collections.Counter[tuple[str, str]] = collections.Counter()
 
     def total(cell: Cell) -> int:
@@ -91,7 +92,7 @@ class Cells(ProgramTest):
         self.env |= {"STORE": json.dumps(row.store), "STORE_OPTIONS": json.dumps(cell.options), "STORE_CONTRACT": json.dumps(row.contract),
                      "NO_COLOR": "1", "PYTHONDONTWRITEBYTECODE": "1"}
         self.write("known.txt", "")
-        said = self.expect(cell, row.verdict)
+        said = self.expect(cell, runner.verdicts.get(f"{cell.mode} {row.name}", row.verdict))
         for pattern in row.says:
             self.assertTrue(re.search(pattern.replace("@store@", re.escape(runner.store)), said), f"missing: {pattern}\n{said}")
         for pattern in row.omits:
