@@ -109,7 +109,7 @@ class Expiry(DiskTest):
                 self.sh(f"causalcheck replay {self.artifact(result)} --times 1", 1)
 
     def test_crash_images_show_a_time_to_live(self) -> None:
-        for bug in "unsaved", "shortens":
+        for bug in "unsaved", "halves":
             with self.subTest(bug):
                 result = self.campaign(self.backend(bug), "--faults crash --seed 4 --runs 2", 1)
                 self.sh(f"causalcheck replay {self.artifact(result)} --times 1", 1)

@@ -1,4 +1,4 @@
-// expiring_store.js BUG: a store with expiry. With the bug `forgets` or `shortens`, only an unclean restart changes a time to live.
+// expiring_store.js BUG: a store with expiry. With the bug `forgets`, `shortens` or `halves`, only an unclean restart changes a time to live.
 // With `unsaved`, only the next write saves an `expire`.
 'use strict';
 const fs = require('node:fs');
@@ -6,7 +6,8 @@ const api = require('../../libraries/node/api.js');
 
 const NEVER = 1e18;
 const bug = process.argv[2];
-const recovered = {forgets: () => NEVER, shortens: (until) => until - 7000}[bug] ?? ((until) => until);
+const recovered = {forgets: () => NEVER, shortens: (until) => until - 7000, halves: (until) => (until + Date.now()) / 2}[bug] ??
+  ((until) => until);
 
 function sync(path) {
   const file = fs.openSync(path, 'r');

@@ -65,7 +65,8 @@ class StoreProject(ProjectTest):
         """Returns the message of a failure, whose line `Again:` has to fail too."""
         said = self.sh(command, 1)
         self.assertIn(" breaks: ", said)
-        self.assertIn(" breaks: ", self.sh(line_after("Again", said), 1))
+        failure = said.partition(" breaks: ")[2]  # a test that passes prints such a line too
+        self.assertIn(" breaks: ", self.sh(line_after("Again", failure), 1))
         return said
 
 

@@ -93,7 +93,7 @@ void add_reads_of_map(const ApiMenu& menu, ShapeDraws& draws, ImageScript& scrip
       entry_calling({put->verb, put->way, Datum::of_list({last_key, value}), last_space});
 }
 
-/// Repeats the gets shortly before one time to live ends, and after all have ended.
+/// Repeats the gets when most of one time to live has passed, and after all have ended.
 void add_reads_around_expiry(const ApiMenu& menu, ShapeDraws& draws, ImageScript& script) {
   if (!menu.pools.moves_clock || !menu.contract.sees_latest() || script.reads.empty()) return;
   std::vector<double> ttls;
