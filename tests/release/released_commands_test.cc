@@ -31,6 +31,7 @@ const std::string kThirdRelease = kFirstRelease + "/023a68c";
 const std::string kFourthRelease = kFirstRelease + "/89bfd5b0";
 const std::string kFifthRelease = kFirstRelease + "/ff7145bf";
 const std::string kSixthRelease = kFirstRelease + "/e4c68c1a";
+const std::string kSeventhRelease = kFirstRelease + "/e0a08147";
 // `simulate` in Node.js needs a package from here, which scripts/setup installs.
 const std::string kNodeModules = CAUSALCHECK_SOURCE_DIR "/tests/simulation/node_modules";
 
@@ -92,6 +93,7 @@ Ran run(const Typed& typed, const std::string& folder) {
   const std::string command =
       typed.command.starts_with("$ ") ? typed.command.substr(2) : "causalcheck " + typed.command;
   std::string script = "cd '" + folder + "'; CPP_STORE='" CAUSALCHECK_CPP_STORE "'; ";
+  script += "[ ! -f library.tar.gz ] || tar -xzf library.tar.gz --no-same-owner; ";
   script += "LIBRARIES='" CAUSALCHECK_SOURCE_DIR "/libraries'; ";
   script += "PATH='" + fs::path(CAUSALCHECK_PROGRAM).parent_path().string() + "':$PATH; ";
   script += "PATH='" + fs::path(CAUSALCHECK_THREADS_STORE).parent_path().string() + "':$PATH; ";
@@ -225,6 +227,7 @@ INSTANTIATE_TEST_SUITE_P(Third, Released, sections_of(kThirdRelease), section_na
 INSTANTIATE_TEST_SUITE_P(Fourth, Released, sections_of(kFourthRelease), section_name);
 INSTANTIATE_TEST_SUITE_P(Fifth, Released, sections_of(kFifthRelease), section_name);
 INSTANTIATE_TEST_SUITE_P(Sixth, Released, sections_of(kSixthRelease), section_name);
+INSTANTIATE_TEST_SUITE_P(Seventh, Released, sections_of(kSeventhRelease), section_name);
 
 class ReleasedBackends : public testing::TestWithParam<std::string> {};
 INSTANTIATE_TEST_SUITE_P(Each, ReleasedBackends,

@@ -7,17 +7,23 @@ from tests.compiled import ENV
 from tests.program import SOURCE, ProgramTest
 from tests.runners.journey import RUNNER_MODULES
 
+RELEASES = SOURCE / "fixtures/release"
+
 
 class Runners(ProgramTest):
-    release, failure, cpp_test = SOURCE / "fixtures/release/ff7145bf", "size() returned 0", "Rows.Hold"
+    # The first release has the project.
+    releases, failure, cpp_test = ("ff7145bf",), "size() returned 0", "Rows.Hold"
 
-    def expect_guarded(self, command: str, failure_code: int = 1, libraries: tuple = ()) -> None:
+    def expect_guarded(self, command: str, failure_code: int = 1, is_linked: bool = False) -> None:
         home = self.folder
         self.env |= ENV | {"NO_COLOR": "1", "PYTHONPATH": "../library/python", "CAUSALCHECK_SEED": "1", "CAUSALCHECK_RUNS": "30"}
-        for library in libraries or (self.release / "library", SOURCE / "libraries"):
-            with self.subTest(library.name):
-                self.folder = shutil.copytree(self.release / "project", home / library.name / "project", copy_function=shutil.copy)
-                shutil.copytree(library, self.folder.parent / "library", copy_function=shutil.copy)
+        for library in ("current",) if is_linked else (*self.releases, "current"):
+            with self.subTest(library):
+                self.folder = shutil.copytree(RELEASES / self.releases[0] / "project", home / library / "project", copy_function=shutil.copy)
+                if library == "current":
+                    shutil.copytree(SOURCE / "libraries", self.folder.parent / "library", copy_function=shutil.copy)
+                else:
+                    self.sh(f"tar -xmzf '{RELEASES / library}/library.tar.gz' --no-same-owner -C ..")
                 self.sh(f"mkdir node_modules; cp -r ../library/node node_modules/causalcheck; ln -s '{RUNNER_MODULES}'/{{.bin,vitest}} node_modules")
                 said = self.sh(command, failure_code, BUG="1")
                 self.assertIn(self.failure, said)
@@ -27,7 +33,7 @@ class Runners(ProgramTest):
                 self.assertNotIn("warning: the kept failures", said)
 
     def test_googletest(self) -> None:
-        self.expect_guarded(f"{os.environ['NAMED_STORE']} --gtest_filter={self.cpp_test}", libraries=(SOURCE / "libraries",))
+        self.expect_guarded(f"{os.environ['NAMED_STORE']} --gtest_filter={self.cpp_test}", is_linked=True)
 
     def test_node(self) -> None:
         self.needs(shutil.which("node"), "node")
@@ -51,4 +57,4 @@ class Runners(ProgramTest):
 
 
 class StrictNodes(Runners):
-    release, failure, cpp_test = SOURCE / "fixtures/release/e4c68c1a", "happened before it", "Replicas.Hold"
+    releases, failure, cpp_test = ("e4c68c1a", "e0a08147"), "happened before it", "Replicas.Hold"
