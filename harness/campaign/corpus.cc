@@ -58,6 +58,7 @@ OrderedJson judged_to_json(const CorpusEntry& entry) {
   if (d.deletes != Deletes::kUndeclared) json["deletes"] = to_string(d.deletes);
   if (d.revisions != Revisions::kUndeclared) json["revisions"] = to_string(d.revisions);
   if (entry.grounding == Grounding::kInstrumentation) json["grounding"] = "instrumentation";
+  if (entry.has_contract) json["has_contract"] = true;
   return json;
 }
 
@@ -77,6 +78,7 @@ void read_judged(JsonMembers<> json, CorpusEntry& entry) {
   if (json["grounding"] && json["grounding"].index_in({"instrumentation"}) == 0) {
     entry.grounding = Grounding::kInstrumentation;
   }
+  entry.has_contract = json["has_contract"].flag();
   json.expect_no_more();
 }
 
@@ -474,16 +476,18 @@ std::vector<CorpusEntry> corpus_entries(const CampaignOptions& options,
       return replay.fingerprint == found.fingerprint || replay.fingerprint == kind;
     });
     if (is_there || found.runs_before > 0) continue;  // a plan is one run
+    const TableOffer offer = is_of_api(found.plan.script) ? offer_in_run_of(found) : TableOffer();
     CorpusEntry entry{kind,
                       found.shrunk_comes_first() ? found.shrunk_sentence : found.sentence,
                       found.plan_run
                           ? found.plan_run->history.declared
-                          : checked_in(found.plan, options.settings, promises_of(result.declared)),
+                          : checked_in(found.plan, options.settings, promises_of(result.declared),
+                                       offer.json["contract"]),
                       options.grounding,
                       found.plan,
                       found.plan_run};
     if (is_of_api(entry.plan.script)) {
-      const TableOffer offer = offer_in_run_of(found);
+      entry.has_contract = !found.plan_run && !offer.json.is_null();
       entry.choices = offer.options;
       name_ways(offer, entry.plan.script);
     }

@@ -33,6 +33,7 @@ struct CorpusEntry {
   /// Of a table: the choices of each option, to which the indices of `plan.options` refer. Null in
   /// entries of earlier releases.
   Datum choices{};
+  bool has_contract = false;  // `judged_by` includes what the contract of its table claims
 };
 /// How such a file starts.
 inline constexpr std::string_view kSyncEntryHead = R"({"sync_plan":1,"class":)";

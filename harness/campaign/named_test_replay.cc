@@ -305,7 +305,8 @@ TestOutcome replay_for_test(const NamedTest& test, const CampaignOptions& campai
     const History& history = replay.file.history;
     CorpusEntry entry{.judged_by = history.declared,
                       .grounding = campaign.grounding,
-                      .plan = varied.failing ? replay.plan : recorded->plan};
+                      .plan = varied.failing ? replay.plan : recorded->plan,
+                      .has_contract = true};
     if (entry.plan.script.empty()) entry.run = recorded->file;
     runner.reset();  // two backends of one kind may conflict
     apply_known_causes(options, entry, replay.failed, history, outcome);

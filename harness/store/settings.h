@@ -35,6 +35,9 @@ struct SettingsOverride {
   GuaranteeSet named{};
   /// `--claim all` was given; `claims` and `level_at_least` have what it stands for.
   bool claim_all = false;
+  /// They come from a corpus entry of an earlier release, which left out what the contract of a
+  /// simulated table claims.
+  bool may_lack_contract = false;
   bool operator==(const SettingsOverride&) const = default;
 };
 

@@ -94,6 +94,7 @@ RunnerOptions Recorded::checked_alike(RunnerOptions options,
     options.settings = settings_of(apply(overrides, file->history.declared));
   } else if (entry) {
     options.settings = settings_of(apply(overrides, declaration_of(*entry)));
+    options.settings.may_lack_contract = !entry->has_contract && overrides == SettingsOverride{};
   }
   if (entry && overrides == SettingsOverride{}) options.grounding = entry->grounding;
   return options;

@@ -41,7 +41,8 @@ CAUSALCHECK_STORED(Workload, 13, answer_permille, delete_permille, only_read, on
                    hot_topics, cold_permille, burst_max, sized_permille, size_max, awkward_permille,
                    list_permille, expiry_permille, maintain_permille, reopen_permille, subscribes);
 CAUSALCHECK_STORED(SettingsOverride, 12, reads, slots, level, scope, retries, claims, claim_offered,
-                   waived, level_at_least, keeps, deletes, revisions, named, claim_all);
+                   waived, level_at_least, keeps, deletes, revisions, named, claim_all,
+                   may_lack_contract);
 CAUSALCHECK_STORED(Declaration, 11, slots, reads, level, scope, retries, claims, offers, waived,
                    keeps, deletes, revisions, partial_replicas);
 CAUSALCHECK_STORED(BackendDeclaration, 8, promises, execution, concurrency, interleaves,
