@@ -217,7 +217,7 @@ causalcheck_add_library(
     run/checked_in.h
     run/coverage.cc run/coverage.h
     run/decided_calls.cc run/decided_calls.h
-    run/failed_calls.cc run/failed_calls.h
+    run/ending.cc run/ending.h
     run/run_gaps.cc run/run_gaps.h
     run/fresh_name.cc run/fresh_name.h
     run/inconclusive.cc run/inconclusive.h

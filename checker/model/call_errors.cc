@@ -130,6 +130,27 @@ bool harms_disk(const FaultWindow& fault) {
   return fault.kind == "io-error" || fault.kind == "corruption";
 }
 
+Position reads_fix_writes_from(const History& history, const Contract& contract) {
+  const bool never_goes_back =
+      contract.is_linearizable ||
+      (contract.sees_latest() && is_claimed(history.declared, Guarantee::kMonotonicReads));
+  const auto is_unanswered = [](const ApiCall& call) { return call.reply.is_unknown(); };
+  if (!never_goes_back || std::ranges::none_of(history.api_calls, is_unanswered)) return kNever;
+  if (is_claimed(history.declared, Guarantee::kRealTime) && !contract.needs_sync) return 0;
+  Position from = 0;
+  for (const FaultWindow& fault : history.faults) {
+    if (fault.kind == "io-error") return kNever;
+    const bool may_lose = contract.is_in_folder || contract.needs_sync || !contract.is_linearizable;
+    if (may_lose && restarts_store(fault)) from = std::max(from, fault.end);
+  }
+  for (const ApiCall& call : history.api_calls) {
+    if (call.invocation.verb == ApiVerb::kReopen && !contract.is_linearizable) {
+      from = std::max(from, call.start);
+    }
+  }
+  return from;
+}
+
 bool meets_closed_store(std::size_t index, const History& history) {
   const ApiCall& call = history.api_calls[index];
   if (call.invocation.verb == ApiVerb::kReopen || call.invocation.closes_while_busy()) return false;

@@ -39,6 +39,11 @@ inline constexpr std::size_t kUsualListMax = 1200;
 /// since.
 [[nodiscard]] bool meets_closed_store(std::size_t index, const History& history);
 
+/// The position from which a read that shows an unanswered write rules out the older versions.
+/// Until the last restart, such a write may show and then be lost, since it was never synced. A
+/// linearizable store with durable writes has no such excuse.
+[[nodiscard]] Position reads_fix_writes_from(const History& history, const Contract& contract);
+
 /// Whether `fault` makes file calls fail, or damages a file.
 [[nodiscard]] bool harms_disk(const FaultWindow& fault);
 

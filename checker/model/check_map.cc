@@ -54,28 +54,6 @@ bool sets_expiry(const ApiCall& call) {
   return call.invocation.verb == ApiVerb::kPutExpiring || call.invocation.verb == ApiVerb::kExpire;
 }
 
-/// The position from which a read that shows an unanswered write rules out the older versions.
-/// Until the last restart, such a write may show and then be lost, since it was never synced.
-Position reads_fix_writes_from(const History& history, const Contract& contract) {
-  const bool never_goes_back =
-      contract.is_linearizable ||
-      (contract.sees_latest() && is_claimed(history.declared, Guarantee::kMonotonicReads));
-  const auto is_unanswered = [](const ApiCall& call) { return call.reply.is_unknown(); };
-  if (!never_goes_back || std::ranges::none_of(history.api_calls, is_unanswered)) return kNever;
-  Position from = 0;
-  for (const FaultWindow& fault : history.faults) {
-    if (fault.kind == "io-error") return kNever;
-    const bool may_lose = contract.is_in_folder || contract.needs_sync || !contract.is_linearizable;
-    if (may_lose && restarts_store(fault)) from = std::max(from, fault.end);
-  }
-  for (const ApiCall& call : history.api_calls) {
-    if (call.invocation.verb == ApiVerb::kReopen && !contract.is_linearizable) {
-      from = std::max(from, call.start);
-    }
-  }
-  return from;
-}
-
 class MapCheck {
  public:
   MapCheck(const History& history, Contract contract)

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -147,6 +148,9 @@ struct CampaignOptions {
   /// Of the user's test, for lines to paste into it: "node", "python", "go", "rust" or "cpp". Empty
   /// on the command line.
   std::string language{};
+  /// The faults that were asked for by default or by a profile, and that this machine forbids. Each
+  /// has its reason.
+  std::map<std::string, std::string> forbidden_faults{};
 };
 
 /// A kind of violation that a campaign met, and the lowest seed that showed it.

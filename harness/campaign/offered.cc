@@ -95,6 +95,8 @@ Coverage offered_by(Backend& backend, const CampaignOptions& options) {
   if (faults_of(options.plan.faults).contains(FaultKind::kUpgrade)) {
     note_gap(coverage.left_out, Gap::kFaultsInUpgrade);
   }
+  for (const auto& [fault, why] : options.forbidden_faults)
+    note_gap(coverage.left_out, Gap::kForbiddenFault, fault, why);
   if (asks_for_turns(options.plan.environment) &&
       powers.declared.execution == Execution::kThreads) {
     note_gap(coverage.left_out, Gap::kIgnoredTurns, {},

@@ -150,6 +150,9 @@ std::string_view lacks_for(FaultKind kind, const FaultPowers& powers) {
       !is_map(powers.api->api_offer())) {
     return "it needs put and get";
   }
+  if ((kind == FaultKind::kPowerLoss || kind == FaultKind::kIoError) &&
+      !powers.no_disk_faults.empty())
+    return powers.no_disk_faults;
   if (kFaultsOfS3.contains(kind)) return "it is not a simulation with a SimulatedS3";
   if ((kOnlyLongFaults | kOptInFaults).contains(kind)) return lacks_for_disk_fault(kind, powers);
   switch (kind) {
@@ -215,6 +218,19 @@ Attempt<std::vector<std::string>> choose_faults(std::string_view words, Backend&
     if (comma == std::string_view::npos) return names_of(kinds);
     words.remove_prefix(comma + 1);
   }
+}
+
+std::map<std::string, std::string> forbidden_faults(const FaultPowers& powers) {
+  std::map<std::string, std::string> forbidden;
+  if (!powers.no_partitions.empty()) forbidden["partition"] = powers.no_partitions;
+  const std::string& why =
+      powers.folder != nullptr ? powers.folder->why_no_power_loss() : powers.no_disk_faults;
+  if (!why.empty()) forbidden["power-loss"] = forbidden["io-error"] = why;
+  return forbidden;
+}
+
+bool names_all_faults(std::string_view words) {
+  return fmt::format(",{},", words).find(",heavy,") != std::string::npos;
 }
 
 bool has_nodes(const FaultPowers& powers) {

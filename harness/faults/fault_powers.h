@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,6 +34,11 @@ inline constexpr const char* kDeathsInCalls = "clients that die between two requ
 /// Errors: a word that is none of these; a named kind that the backend cannot undergo.
 [[nodiscard]] Attempt<std::vector<std::string>> choose_faults(std::string_view words,
                                                               Backend& backend);
+
+/// The faults that a backend of this kind supports, and this machine forbids, with the reasons.
+[[nodiscard]] std::map<std::string, std::string> forbidden_faults(const FaultPowers& powers);
+/// Whether `words` asks for whatever the backend supports, and so for those too.
+[[nodiscard]] bool names_all_faults(std::string_view words);
 
 /// Whether the backend is a set of nodes on a simulated network.
 [[nodiscard]] bool has_nodes(const FaultPowers& powers);

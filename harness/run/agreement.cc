@@ -10,9 +10,11 @@
 #include "checker/checker.h"
 #include "checker/judge/key_guarantees.h"
 #include "checker/judge/replica_logs.h"
+#include "harness/run/ending.h"
 #include "harness/run/subscriptions.h"
 #include "harness/store/offers_api.h"
 #include "harness/store/served_store.h"
+#include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
 namespace {
@@ -246,7 +248,8 @@ bool compares_final_reads(const Plan& plan, const History& history) {
 
 bool wait_for_agreement(const RunEnd& end, const std::function<bool()>& agree) {
   return wait_for_agreement(
-      end.runtime, {end.calls.convergence_times(), end.lag_max, end.calls.catch_up()}, agree);
+      end.runtime, {end.calls.convergence_times(), end.lag_max, end.calls.catch_up(), end.patience},
+      agree);
 }
 
 Time time_to_agree(const AgreementLimits& limits) {
@@ -256,7 +259,16 @@ Time time_to_agree(const AgreementLimits& limits) {
   const Time undeclared = seen.timed_out
                               ? std::min(kUndeclaredLag, kLongestAgreementPause + 4 * seen.longest)
                               : kUndeclaredLag;
-  return std::max(limits.lag_max > Time::zero() ? limits.lag_max : undeclared, limits.catch_up);
+  return std::max(
+      limits.lag_max > Time::zero() ? limits.lag_max : std::max(undeclared, limits.patience),
+      limits.catch_up);
+}
+
+Time patience_in_simulation(const Plan& plan) {
+  const std::size_t settle = settle_in(plan.script);
+  const bool is_short =
+      settle < plan.script.size() && plan.script[settle].awaits == ScriptEntry::Await::kLink;
+  return has_older_simulation(plan) || is_short ? Time::zero() : kVirtualPatience;
 }
 
 bool wait_for_agreement(Runtime& runtime, const AgreementLimits& limits,
@@ -264,7 +276,9 @@ bool wait_for_agreement(Runtime& runtime, const AgreementLimits& limits,
   ConvergenceTimes& seen = limits.seen;
   const Time began = runtime.now();
   const Time until = began + time_to_agree(limits);
-  for (Time pause = kFirstAgreementPause;; pause = std::min(2 * pause, kLongestAgreementPause)) {
+  const Time longest =
+      limits.patience > Time::zero() ? (until - began) / kTriesInALimit : kLongestAgreementPause;
+  for (Time pause = kFirstAgreementPause;; pause = std::min(2 * pause, longest)) {
     runtime.sleep_until(std::min(runtime.now() + pause, until));
     const bool is_last = runtime.now() >= until;
     if (agree()) {

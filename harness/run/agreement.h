@@ -29,6 +29,7 @@ struct RunEnd {
   Time lag_max{};
   std::function<FinalReader(ClientId)> reader_of{};
   const std::vector<TopicId>* final_reads = nullptr;  // the topics to list; null: all
+  Time patience{};                                    // as in AgreementLimits
 
   [[nodiscard]] bool lists(TopicId topic) const {
     return final_reads == nullptr || std::ranges::count(*final_reads, topic) > 0;
@@ -43,12 +44,19 @@ struct AgreementLimits {
   ConvergenceTimes& seen;
   Time lag_max{};   // as declared
   Time catch_up{};  // after a long fault
+  Time patience{};  // in virtual time: what replaces kUndeclaredLag, if it is not 0
 };
+
+/// A long limit is not polled much more often than this.
+inline constexpr int kTriesInALimit = 50;
 
 inline constexpr Time kUndeclaredLag = std::chrono::seconds(5);
 
-/// The declared lag, or else kUndeclaredLag.
+/// The declared lag, or else the patience or kUndeclaredLag.
 [[nodiscard]] Time time_to_agree(const AgreementLimits& limits);
+
+/// AgreementLimits::patience in a simulation of `plan`.
+[[nodiscard]] Time patience_in_simulation(const Plan& plan);
 
 /// Asks `agree` after longer and longer pauses, for that time.
 [[nodiscard]] bool wait_for_agreement(Runtime& runtime, const AgreementLimits& limits,

@@ -10,6 +10,7 @@
 #include "checker/judge/fault_overlap.h"
 #include "checker/model/table_offer.h"
 #include "harness/faults/fault_powers.h"
+#include "harness/run/ending.h"
 #include "harness/run/interrupted.h"
 #include "harness/run/retries.h"
 #include "harness/run/schedule/steady_runtime.h"
@@ -35,16 +36,6 @@ const FaultWindow* last_node_fault(const HealedRun& run) {
 }
 
 bool is_answered(const Operation& o) { return o.end != kNever && o.outcome == Outcome::kOk; }
-
-bool acknowledges_write_from(Position from, const History& history) {
-  const auto is_write = [from](const ApiCall& call) {
-    return row_of(call.invocation.verb).writes && call.start >= from && call.reply.is_ok();
-  };
-  return std::ranges::any_of(history.api_calls, is_write) ||
-         std::ranges::any_of(history.operations, [from](const Operation& o) {
-           return o.is_write() && o.start >= from && is_answered(o);
-         });
-}
 
 bool answers_call_from(Position from, const History& history) {
   const auto is_call = [from](const ApiCall& call) {
@@ -145,7 +136,7 @@ RunInfo probe_run(std::uint64_t number, Time call_timeout, const Datum& offer) {
 
 Result<void> probe_service(Backend& backend, const RunInfo& run,
                            const std::vector<std::string>& nodes) {
-  if (run.api_options) return probe_table(*powers_of(backend).api);
+  if (run.api_options) return probe_table(*powers_of(backend).api, 1);
   const auto failed = [](const std::string& what, const Error& error) {
     return Error(error.code, fmt::format("{} failed: {}", what, error.text));
   };
@@ -189,10 +180,14 @@ Recovery await_recovery(Backend& backend, const HealedRun& run) {
       cluster == nullptr ? std::vector<std::string>() : backend.nodes();
   SteadyRuntime clock;
   RetryPauses retries(clock, std::max(run.limit - run.elapsed, kShortestProbing));
-  Result<void> served = probe_service(backend, run.info, nodes);
+  const auto probe = [&] {
+    return run.info.api_options ? probe_table(*powers_of(backend).api, run.history.clients.size())
+                                : probe_service(backend, run.info, nodes);
+  };
+  Result<void> served = probe();
   while (served.has_error() && !why_backend_is_down(backend) && !process_is_interrupted &&
          retries.pause()) {
-    served = probe_service(backend, run.info, nodes);
+    served = probe();
   }
   if (served.has_value()) return {};
   if (cluster != nullptr) return blame_in_cluster(backend, *cluster, run, served.error(), retries);

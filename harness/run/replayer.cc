@@ -338,8 +338,9 @@ Result<Reply> Replayer::perform_other(Client& client, const Act& act, ClientCall
   }
   // Virtual time costs nothing, so a link gets all of it.
   const bool is_free = simulation_ != nullptr && declared_.lag_max == Time::zero();
-  const AgreementLimits limits{calls_.convergence_times(),
-                               is_free ? kUndeclaredLag : declared_.lag_max};
+  const AgreementLimits limits{
+      calls_.convergence_times(),
+      is_free ? std::max(kUndeclaredLag, patience_in_simulation(*plan_)) : declared_.lag_max};
   await_latest_write(entry.awaits, limits, *client.runtime, recorder_, [&] {
     calls_.note_progress();
     plan_call({});
@@ -515,7 +516,8 @@ void Replayer::drain() {
   };
   end_run(*plan_, nullptr,
           {calls_, recorder_, runtime, topics_, nodes_, times_.call_deadline, declared_.lag_max,
-           reader_of, &final_reads_});
+           reader_of, &final_reads_,
+           simulation_ == nullptr ? Time::zero() : patience_in_simulation(*plan_)});
   // Only a campaign tells limits of the store from its errors.
   for (const BackendCalls::RefusedWrite& write : calls_.take_refused_writes()) {
     calls_.count_error(write);

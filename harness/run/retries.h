@@ -8,11 +8,14 @@
 namespace causalcheck {
 
 /// The pauses between the tries of a call that is safe to repeat: they start at a millisecond and
-/// double, up to a second.
+/// double, up to a second or to `longest` if that is more.
 class RetryPauses {
  public:
   /// Tries may begin for `budget` from now on.
-  RetryPauses(Runtime& runtime, Time budget) : runtime_(runtime), until_(runtime.now() + budget) {}
+  RetryPauses(Runtime& runtime, Time budget, Time longest = {})
+      : runtime_(runtime),
+        until_(runtime.now() + budget),
+        longest_(std::max<Time>(longest, std::chrono::seconds(1))) {}
 
   /// Sleeps before the next try, for `at_least` if the budget allows. False, without sleeping, when
   /// the budget is spent.
@@ -21,13 +24,14 @@ class RetryPauses {
     if (now >= until_) return false;
     step_ = std::max(step_, at_least);
     runtime_.sleep_until(std::min(now + step_, until_));
-    step_ = std::min(step_ * 2, Time(std::chrono::seconds(1)));
+    step_ = std::min(step_ * 2, longest_);
     return true;
   }
 
  private:
   Runtime& runtime_;
   const Time until_;
+  const Time longest_;
   Time step_ = std::chrono::milliseconds(1);
 };
 

@@ -186,6 +186,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   is_listed_ = recorded != nullptr || !plan.script.empty();
   had_faults_ = is_described_ = false;
   recovery_ = {};
+  excuses_.clear();
   judged_.reset();
   if (on_threads_) allowance_ = watchdog_allowance(plan, user_backend_, recovery_limit_);
   result.failure = drive(plan, recorded, guide);
@@ -263,6 +264,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
     result.faults = count_faults(recorder_.history(), faults_of(plan.faults));
   }
   count_decided(bare_history(), offer_, result);
+  result.coverage.left_out.merge(excuses_);
   if (simulation_ != nullptr && (simulation_->storage_faults() & faults_of(plan.faults))
                                     .contains(FaultKind::kRestartClient)) {
     const std::string_view lacks =
@@ -313,6 +315,8 @@ Declaration Runner::Parts::declaration_of(const Plan& plan) const {
                                           : api_->api_offer();
   Declaration checked =
       checked_in(plan, options_.settings, promises_of(declared_), offer["contract"]);
+  if (options_.settings.may_lack_contract && simulation_ != nullptr)
+    checked = with_contract(checked, offer["contract"]);
   if (folder_ != nullptr && cuts_store(plan)) checked.claims.insert(Guarantee::kAvailability);
   if (disk_ == nullptr || !faults_of(plan.faults).contains(FaultKind::kCorruption) ||
       disk_->disk_traits().detects_corruption) {
@@ -492,7 +496,8 @@ LastRun Runner::Parts::last_run() {
           consumed(),
           cascade_.could(),
           on_threads_,
-          folder_ != nullptr};
+          folder_ != nullptr,
+          simulation_ != nullptr};
 }
 
 Runner::Runner(Backend& backend, RunnerOptions options)

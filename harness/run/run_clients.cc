@@ -7,12 +7,11 @@
 #include "checker/error_facts.h"
 #include "checker/explain/call_text.h"
 #include "checker/judge/failure_cause.h"
-#include "checker/judge/fault_overlap.h"
 #include "checker/judge/maelstrom/workload.h"
 #include "checker/model/call_errors.h"
 #include "checker/model/model.h"
 #include "harness/run/api_run.h"
-#include "harness/run/failed_calls.h"
+#include "harness/run/ending.h"
 #include "harness/run/interrupted.h"
 #include "harness/run/run_parts.h"
 #include "harness/run/settled_reads.h"
@@ -83,41 +82,46 @@ std::optional<std::string> Runner::Parts::drive_until_settled(const Plan& plan) 
     return std::nullopt;
   }
   const Time catch_up = had_faults_ ? faults_->catch_up() : Time::zero();
+  const Time patience = simulation_ == nullptr ? Time::zero() : patience_in_simulation(plan);
   if (simulation_ != nullptr) convergence_ = {};  // earlier runs must not change this one
   const Result<void> read =
       make_settled_reads(std::span(plan.script).subspan(settle), *api_, recorder_,
-                         {convergence_, declared_.lag_max, catch_up}, simulation_ != nullptr);
+                         {convergence_, declared_.lag_max, catch_up, patience}, simulation_);
   // With faults, the store's exit or hang is its failure to recover, and ends the run.
   has_lost_stretch_ = read.has_error() && !had_faults_;
   ++resets_;
   return std::nullopt;
 }
 
-// A fault excuses errors only until it has healed. A disk error may stop a store for good, and the
-// steps of a simulation are a part of its saved run.
-void Runner::Parts::require_failed_calls() {
+// A network's driver does this itself, and the steps of an older simulation are a part of its plan.
+void Runner::Parts::require_recovery(const Plan& plan) {
   const History& history = bare_history();
-  if (!had_faults_ || !offer_.settles || simulation_ != nullptr || history.faults.empty() ||
-      std::ranges::any_of(history.faults, &model::harms_disk) || failed_calls(history).empty())
+  if (!had_faults_ || history.faults.empty() ||
+      (simulation_ != nullptr && has_older_simulation(plan)))
     return;
+  const EndingRule ending = ending_of(history, {simulation_ != nullptr, info_.call_timeout,
+                                                std::max(recovery_limit_, faults_->catch_up())});
+  if (ending.excuse) note_gap(excuses_, *ending.excuse);
+  if (ending.calls.empty()) return;
+  if (!offer_.settles) return note_gap(excuses_, Gap::kProgressAfterFaults);
   // An error that no fault excuses is a failure already.
   if (model::first_unexplained(history) != nullptr ||
       model::first_broken_call(history, model::contract_of(offer_in(history), history.declared)))
     return;
-  const bool may_be_down = std::ranges::any_of(
-      history.faults, [&](const FaultWindow& fault) { return !client_concerned(fault, history); });
-  const Time limit =
-      std::max(cluster_ == nullptr ? info_.call_timeout : recovery_limit_, faults_->catch_up());
-  const std::optional<ApiCall> call =
-      call_that_keeps_failing(history, *api_, limit, may_be_down, [this] {
-        ++resets_;
-        return !process_is_interrupted;
-      });
-  if (!call) return;
-  recorder_.record_failure(std::string(to_string(StoreFailure::Kind::kRecovery)),
-                           fmt::format("{:g} s after the last fault has ended, {}{}",
-                                       std::chrono::duration<double>(limit).count(),
-                                       invocation_text(call->invocation), outcome_text(*call)));
+  const std::optional<ApiCall> call = call_that_keeps_failing(ending, *api_, simulation_, [this] {
+    ++resets_;
+    return !process_is_interrupted;
+  });
+  // A store that takes no write either is left to await_recovery.
+  if (!call || (on_threads_ && ending.follows_node_fault &&
+                probe_table(*api_, history.clients.size()).has_error()))
+    return;
+  recorder_.record_failure(
+      std::string(to_string(StoreFailure::Kind::kRecovery)),
+      fmt::format("{:g} s after the last fault has ended, {}{}{}",
+                  std::chrono::duration<double>(ending.limit).count(),
+                  invocation_text(call->invocation),
+                  offer_.connects ? " of " + client_label(call->client) : "", outcome_text(*call)));
 }
 
 std::optional<std::string> Runner::Parts::drive_api(const Plan& plan) {
@@ -134,13 +138,12 @@ std::optional<std::string> Runner::Parts::drive_api(const Plan& plan) {
     if (steps.has_error()) throw AdapterMisuse("the model failed: " + steps.error().text);
     recorder_.add_api_calls({&*steps, 1});
   }
+  if (has_lost_stretch_) return std::nullopt;
+  require_recovery(plan);
   // A call that the run has given up may still be in the store.
   const auto may_be_open = [](const ApiCall& call) { return call.reply.fatal != FatalEnd::kNone; };
-  if (has_lost_stretch_ || std::ranges::any_of(bare_history().api_calls, may_be_open)) {
+  if (!offer_.is_in_memory || std::ranges::any_of(bare_history().api_calls, may_be_open))
     return std::nullopt;
-  }
-  require_failed_calls();
-  if (!offer_.is_in_memory) return std::nullopt;
   if (std::optional<std::string> failure = close_store_of_run(*api_)) {
     recorder_.record_failure(std::string(to_string(StoreFailure::Kind::kCrash)),
                              *std::move(failure));

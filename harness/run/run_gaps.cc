@@ -101,6 +101,17 @@ void note_excused_errors(const History& history, Coverage& coverage) {
   }
 }
 
+void note_reads_before_sync(const History& history, const TableOffer& offer, Coverage& coverage) {
+  if (!offer.is_in_folder || offer.contract.needs_sync) return;
+  const auto write = std::ranges::find_if(history.api_calls, [](const ApiCall& call) {
+    return call.reply.is_unknown() && row_of(call.invocation.verb).writes;
+  });
+  if (write != history.api_calls.end() &&
+      write->start <
+          model::reads_fix_writes_from(history, model::contract_of(offer, history.declared)))
+    note_gap(coverage.left_out, Gap::kReadsBeforeSync);
+}
+
 void note_gaps_of_nodes(const History& history, const TableOffer& offer, Coverage& coverage) {
   const Datum& timers = history.api_calls.front().reply.result["network"]["timers"];
   if (!can_outlast(timers.at(0).number(), timers.at(1).number()))
@@ -132,6 +143,7 @@ void note_run_gaps(const History& history, const TableOffer& offer, Coverage& co
   note_unreadable_keys(history, coverage);
   note_refused_writers(history, coverage);
   note_excused_errors(history, coverage);
+  note_reads_before_sync(history, offer, coverage);
   if (offer.network) note_gaps_of_nodes(history, offer, coverage);
   if (offer.contract.delivers_once && !history.faults.empty()) {
     note_gap(coverage.left_out, Gap::kDuplicatesAfterFault);

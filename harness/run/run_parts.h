@@ -26,6 +26,7 @@
 #include "harness/store/reports_crashes.h"
 #include "harness/store/simulated.h"
 #include "harness/support/text/hex_hash.h"
+#include "harness/workload/table/gap_table.h"
 
 namespace causalcheck {
 
@@ -116,7 +117,7 @@ class Runner::Parts {
   void prepare_faults(const Plan& plan, const History* recorded);
   RunResult run_traced_if_needed(const Plan& plan);
   void drive_network(const Plan& plan);
-  void require_failed_calls();
+  void require_recovery(const Plan& plan);
   std::optional<std::string> drive_api(const Plan& plan);
   std::optional<std::string> drive_script(const Plan& plan);
   std::optional<std::string> drive_until_settled(const Plan& plan);
@@ -187,6 +188,7 @@ class Runner::Parts {
   ConvergenceTimes convergence_{};  // of the scripts of a table
   RetryBudget reset_budget_{};
   Recovery recovery_{};                              // of the last run
+  GapReasons excuses_{};                             // what its ending has spared the store
   std::atomic<Time> allowance_{};                    // of the run that is being made
   std::atomic<std::uint64_t> resets_{0};             // that came back
   std::optional<SuspensionDetector> suspensions_{};  // on threads

@@ -53,6 +53,7 @@ Plan with_calls(const LastRun& run, Plan plan, bool with_draws) {
   const PowerUse use = power_use(plan);
   plan.choices = run.consumed;
   plan.interrupts_calls = run.faults != nullptr && run.faults->interrupts_calls();
+  if (run.is_simulated) plan.simulation_rules = kSimulationRules;
   if (!plan.script.empty()) return plan;
   Workload& workload = plan.workload;
   if (run.could.write_conditionally) workload.conditional_permille = use.conditional_permille;

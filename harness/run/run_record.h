@@ -22,6 +22,7 @@ struct LastRun {
   const Cascade::Could& could;
   bool on_threads = false;
   bool in_folder = false;
+  bool is_simulated = false;
 
   [[nodiscard]] Plan explicit_plan(const Plan& plan) const;
   [[nodiscard]] Plan script_plan(const Plan& plan) const;

@@ -7,7 +7,6 @@
 
 #include "checker/judge/model_report.h"
 #include "checker/model/contract.h"
-#include "harness/run/failed_calls.h"
 #include "harness/run/retries.h"
 #include "harness/run/schedule/steady_runtime.h"
 #include "harness/workload/plan/script_rules.h"
@@ -24,29 +23,27 @@ void number_from(Position next, std::span<ApiCall> calls) {
   }
 }
 
-/// The virtual clock of a simulated store, which moves only in its calls.
-class ClockOfStore final : public Runtime {
+/// The time between the tries of a call. A simulated program's timers fire meanwhile.
+class ClockOfTries final : public Runtime {
  public:
-  /// The error of a wait goes to `outcome`.
-  ClockOfStore(OffersApi& api, Result<void>& outcome) : api_(api), outcome_(outcome) {}
+  /// `simulation` is null in real time.
+  explicit ClockOfTries(Simulated* simulation) : simulation_(simulation) {}
 
-  Time now() override { return now_; }
-  Time wall_now() override { return now_; }
+  Time now() override { return simulation_ == nullptr ? real_.now() : waited_; }
+  Time wall_now() override { return now(); }
   void sleep_until(Time time) override {
-    const auto ms = std::chrono::ceil<std::chrono::milliseconds>(time - now_);
-    const Datum arguments = Datum::of_list(
-        {Datum::of_number(static_cast<double>(ms.count())), Datum::of_boolean(false)});
-    const auto waited = make_in_sequence({ApiCall{{ApiVerb::kWait, {}, arguments}}}, api_);
-    if (waited.has_error()) outcome_ = waited.error();
-    now_ += ms;
+    if (simulation_ == nullptr) return real_.sleep_until(time);
+    const Time pause = std::chrono::ceil<std::chrono::milliseconds>(time - waited_);
+    simulation_->wait_between_tries(pause, waited_ == Time::zero());
+    waited_ += pause;
   }
   void yield() override {}
   std::uint32_t choose(std::uint32_t) override { return 0; }
 
  private:
-  OffersApi& api_;
-  Result<void>& outcome_;
-  Time now_{};
+  Simulated* simulation_;
+  SteadyRuntime real_{};
+  Time waited_{};
 };
 
 bool lacks_answer(const ApiCall& call) {
@@ -77,7 +74,7 @@ class SettledReads {
   }
 
   /// The calls to record, numbered from 1.
-  Result<std::vector<ApiCall>> make(const AgreementLimits& limits, bool is_simulated) && {
+  Result<std::vector<ApiCall>> make(const AgreementLimits& limits, Simulated* simulation) && {
     const bool may_lag =
         !model::contract_of(TableOffer(api_.api_offer_of_run()), history_.declared).sees_latest();
     const bool is_damaged = std::ranges::count(history_.faults, to_string(FaultKind::kCorruption),
@@ -89,9 +86,7 @@ class SettledReads {
     if (awaits_replicas_ && (!is_claimed(history_.declared, Guarantee::kConvergence) || breaks())) {
       return std::vector<ApiCall>();
     }
-    SteadyRuntime real;
-    ClockOfStore simulated(api_, outcome_);
-    Runtime& clock = is_simulated ? static_cast<Runtime&>(simulated) : real;
+    ClockOfTries clock(simulation);
     if (!read_again()) {
       static_cast<void>(wait_for_agreement(clock, limits, [this] { return read_again(); }));
     }
@@ -145,6 +140,39 @@ class SettledReads {
   Result<void> outcome_{};
 };
 
+/// Makes `required` at each of its clients until it works. Returns the first that failed if it
+/// never does. Errors: of make_calls.
+Result<std::optional<ApiCall>> failure_of(const RequiredCall& required, OffersApi& api) {
+  std::optional<ApiCall> failure;
+  for (const ClientId client : required.clients) {
+    if (Result<void> renewed = renew_connections({client}, api); !renewed) return renewed.error();
+    Result<std::vector<ApiCall>> made = make_in_sequence({{required.invocation, {}, client}}, api);
+    if (made.has_error()) return made.error();
+    ApiCall& call = made->front();
+    if (required.may_reject ? !call.reply.is_unknown() : !lacks_answer(call))
+      return std::optional<ApiCall>();
+    if (!failure) failure = std::move(call);
+  }
+  return failure;
+}
+
+Result<void> probe_table_at(ClientId client, OffersApi& api) {
+  if (Result<void> renewed = renew_connections({client}, api); renewed.has_error()) return renewed;
+  std::vector<ApiCall> calls = probing_calls(TableOffer(api.api_offer_of_run()));
+  for (ApiCall& call : calls) call.client = client;
+  const auto made = make_in_sequence(std::move(calls), api);
+  if (made.has_error()) return made.error();
+  for (const ApiCall& call : *made) {
+    // An operation of the user's may be refused for its arguments.
+    if (call.invocation.verb == ApiVerb::kOperation ? call.reply.is_unknown()
+                                                    : lacks_answer(call)) {
+      return Error(ErrorCode::kUnavailable,
+                   call.invocation.method() + " failed: " + call.reply.result.text());
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<std::vector<ApiCall>> make_in_sequence(std::vector<ApiCall> calls, OffersApi& api) {
@@ -160,59 +188,39 @@ Result<std::vector<ApiCall>> make_in_sequence(std::vector<ApiCall> calls, Offers
 
 Result<void> make_settled_reads(std::span<const ScriptEntry> entries, OffersApi& api,
                                 Recorder& recorder, const AgreementLimits& limits,
-                                bool is_simulated) {
+                                Simulated* simulation) {
   Result<std::vector<ApiCall>> calls =
-      SettledReads(entries, api, recorder.history()).make(limits, is_simulated);
+      SettledReads(entries, api, recorder.history()).make(limits, simulation);
   if (calls.has_error()) return calls.error();
   recorder.add_api_calls(*calls);
   return {};
 }
 
-std::optional<ApiCall> call_that_keeps_failing(const History& history, OffersApi& api, Time limit,
-                                               bool may_be_down,
+std::optional<ApiCall> call_that_keeps_failing(const EndingRule& ending, OffersApi& api,
+                                               Simulated* simulation,
                                                const std::function<bool()>& goes_on) {
-  std::vector<ApiCall> calls = failed_calls(history);
-  SteadyRuntime clock;
-  for (RetryPauses retries(clock, limit); !calls.empty() && goes_on();) {
-    std::set<ClientId> clients;
-    // After a failover, the node of another client may no longer take writes.
-    for (ApiCall& call : calls) {
-      call = {call.invocation, {}, may_be_down ? 0 : call.client};
-      clients.insert(call.client);
+  ClockOfTries clock(simulation);
+  RetryPauses retries(clock, ending.limit, ending.limit / kTriesInALimit);
+  for (const RequiredCall& required : ending.calls) {
+    // One try may hang for the whole limit, and only one that begins after it is the last.
+    for (bool is_last = false; goes_on(); is_last = !retries.pause()) {
+      Result<std::optional<ApiCall>> failure = failure_of(required, api);
+      if (failure.has_error()) return std::nullopt;  // whoever owns the adapter reports its end
+      if (!*failure) break;
+      if (is_last) return *std::move(failure);
     }
-    // The adapter's exit or hang is reported by whoever owns it.
-    if (renew_connections(clients, api).has_error()) break;
-    Result<std::vector<ApiCall>> made = make_in_sequence(calls, api);
-    if (made.has_error() || made->back().end == 0) break;
-    calls = *std::move(made);
-    std::erase_if(calls, [](const ApiCall& call) { return !call.reply.is_unknown(); });
-    if (calls.empty() || (may_be_down && probe_table(api).has_error())) break;
-    // That write may have given the key of an update a value of another type.
-    if (may_be_down)
-      std::erase_if(calls, [&](const ApiCall& call) {
-        return row_of(call.invocation.verb).group == ApiGroup::kUpdate &&
-               call.invocation.arguments.at(0) ==
-                   probing_calls(offer_in(history)).front().invocation.arguments.at(0);
-      });
-    if (!calls.empty() && !retries.pause()) return calls.front();
   }
   return std::nullopt;
 }
 
-Result<void> probe_table(OffersApi& api) {
-  if (!TableOffer(api.api_offer()).takes_stretches) return {};
-  if (Result<void> renewed = renew_connections({0}, api); renewed.has_error()) return renewed;
-  const auto made = make_in_sequence(probing_calls(TableOffer(api.api_offer_of_run())), api);
-  if (made.has_error()) return made.error();
-  for (const ApiCall& call : *made) {
-    // An operation of the user's may be refused for its arguments.
-    if (call.invocation.verb == ApiVerb::kOperation ? call.reply.is_unknown()
-                                                    : lacks_answer(call)) {
-      return Error(ErrorCode::kUnavailable,
-                   call.invocation.method() + " failed: " + call.reply.result.text());
-    }
+Result<void> probe_table(OffersApi& api, std::size_t clients) {
+  const TableOffer offer(api.api_offer());
+  if (!offer.takes_stretches) return {};
+  Result<void> first = probe_table_at(0, api);
+  for (ClientId client = 1; first.has_error() && offer.connects && client < clients; ++client) {
+    if (probe_table_at(client, api).has_value()) return {};
   }
-  return {};
+  return first;
 }
 
 }  // namespace causalcheck

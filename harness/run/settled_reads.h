@@ -6,8 +6,10 @@
 #include <vector>
 
 #include "harness/run/agreement.h"
+#include "harness/run/ending.h"
 #include "harness/run/record/recorder.h"
 #include "harness/store/offers_api.h"
+#include "harness/store/simulated.h"
 
 namespace causalcheck {
 
@@ -19,20 +21,20 @@ namespace causalcheck {
 ///
 /// Replicas may lag, and nodes may still be recovering, so the reads are repeated within `limits`
 /// until they agree and succeed. Only the last round is recorded. Without a claim of convergence,
-/// nothing says how long replicas may take, and their reads are left out. Errors: of make_calls.
+/// nothing says how long replicas may take, and their reads are left out. `simulation` is null in
+/// real time. Errors: of make_calls.
 [[nodiscard]] Result<void> make_settled_reads(std::span<const ScriptEntry> entries, OffersApi& api,
                                               Recorder& recorder, const AgreementLimits& limits,
-                                              bool is_simulated);
+                                              Simulated* simulation);
 
-/// Repeats the failed_calls of a healed run on new connections, for up to `limit`. Returns one that
-/// never worked, with its last error. No history records them. If `may_be_down`, a store that takes
-/// no write either is left to await_recovery.
-[[nodiscard]] std::optional<ApiCall> call_that_keeps_failing(const History& history, OffersApi& api,
-                                                             Time limit, bool may_be_down,
+/// Makes the calls of `ending` on new connections, until they work or its limit is reached. Returns
+/// one that never worked, with its last error. No history records them.
+[[nodiscard]] std::optional<ApiCall> call_that_keeps_failing(const EndingRule& ending,
+                                                             OffersApi& api, Simulated* simulation,
                                                              const std::function<bool()>& goes_on);
 
-/// One write of whatever the table has, on a new connection. No history records it.
-/// Errors: the write's.
-[[nodiscard]] Result<void> probe_table(OffersApi& api);
+/// One write of whatever the table has, on a new connection of one of the first `clients`. No
+/// history records it. Errors: that of the first client's write.
+[[nodiscard]] Result<void> probe_table(OffersApi& api, std::size_t clients);
 
 }  // namespace causalcheck

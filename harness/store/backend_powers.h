@@ -45,6 +45,8 @@ struct FaultPowers {
   Simulated* simulation = nullptr;
   const PrefixesKeys* keys = nullptr;
   OffersApi* api = nullptr;
+  /// If not empty, why this machine cannot watch the files of a cluster.
+  std::string no_disk_faults{};
 };
 
 /// A backend whose capabilities depend on its settings, or on what it wraps.

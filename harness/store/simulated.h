@@ -13,6 +13,9 @@ class DeterministicScheduler;
 class FaultInjector;
 class FaultSet;
 
+/// The target of a fault of a storage call ends with this.
+inline constexpr const char* kStorageTarget = "storage";
+
 /// One thing that a simulated program did.
 struct SimulatedStep {
   enum class Kind : std::uint8_t {
@@ -48,6 +51,9 @@ class Simulated {
   virtual void detach() = 0;
   /// In a client's fiber, between two of its calls: it may wait here for a timer of the program.
   virtual void between_calls() = 0;
+  /// After `detach`, before a call is tried again: the program's timers and background work go on
+  /// for `time`. The steps of a try between two such waits are dropped, unless this one `is_first`.
+  virtual void wait_between_tries(Time /*time*/, bool /*is_first*/) {}
 
   /// The faults that can strike the program's storage calls.
   [[nodiscard]] virtual FaultSet storage_faults() const = 0;

@@ -290,6 +290,7 @@ Attempt<void> fit_to_backend(const BackendTestOptions& options, const TestVariab
   Attempt<std::vector<std::string>> faults = choose_faults(words, **first);
   if (!faults) return faults.error();
   campaign.plan.faults = *std::move(faults);
+  if (names_all_faults(words)) campaign.forbidden_faults = forbidden_faults(powers_of(**first));
   const bool is_in_turns = campaign.plan.environment.contains(kThreadsVariable) &&
                            powers_of(**first).simulation != nullptr;
   if (options.execution && options.execution != (*first)->declare().execution && !is_in_turns) {

@@ -189,7 +189,7 @@ class Advice(AimedRunsTest):
 
     def test_one_seed_names_the_faults_that_it_left_out(self) -> None:
         self.table()
-        self.assertRegex(self.said("node", "--runs 1 --faults heavy", 0), "not tested .*without the faults .*partition")
+        self.assertRegex(self.said("node", "--runs 1 --faults heavy", 0), "not tested +the faults .*partition.*: they hit nothing")
 
     def test_a_passing_test_names_options_too(self) -> None:
         self.table()

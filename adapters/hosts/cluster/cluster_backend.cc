@@ -85,8 +85,10 @@ void ClusterBackend::take_declaration() {
   traits_.catch_up = std::max(kShortestCatchUp, 4 * traits_.failover);
   traits_.kinds = {FaultKind::kCrash, FaultKind::kPause};
   const auto uses_data = [](const std::string& line) { return line.find("{data}") != line.npos; };
-  if (nodes_->data(0).why_unwatched().empty() && std::ranges::all_of(file_.start, uses_data)) {
-    traits_.kinds = traits_.kinds | FaultSet{FaultKind::kPowerLoss, FaultKind::kIoError};
+  if (std::ranges::all_of(file_.start, uses_data)) {
+    why_unwatched_ = nodes_->data(0).why_unwatched();
+    if (why_unwatched_.empty())
+      traits_.kinds = traits_.kinds | FaultSet{FaultKind::kPowerLoss, FaultKind::kIoError};
   }
   if (!file_.upgrade.empty()) traits_.kinds.insert(FaultKind::kUpgrade);
   if (!file_.join.empty()) traits_.kinds.insert(FaultKind::kMembership);
@@ -333,6 +335,7 @@ std::vector<ServerLog> ClusterBackend::server_logs() const {
 FaultPowers ClusterBackend::fault_powers(FaultPowers own) {
   if (!traits_.kinds.contains(FaultKind::kPowerLoss)) own.power = nullptr;
   own.no_partitions = why_no_cuts_;
+  own.no_disk_faults = why_unwatched_;
   if (api_offer_.is_null()) own.api = nullptr;
   if (!why_no_cuts_.empty() || file_.nodes < 2) own.partition = nullptr;
   return own;

@@ -142,6 +142,7 @@ class ClusterBackend final : public Backend,
   Gaps gaps_{};
   FailoverTraits traits_{};
   std::string why_no_cuts_{};
+  std::string why_unwatched_{};
   FileSystem file_system_ = FileSystem::kJournal;
   std::uint64_t probes_ = 0;
   std::uint64_t served_probe_ = 0;  // the last one that succeeded

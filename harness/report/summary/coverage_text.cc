@@ -128,11 +128,13 @@ void add_untested_workload(const CampaignSummary& summary, std::vector<Untested>
   if (has_few_runs(summary) && summary.broke == 0) {
     all.push_back({"few-runs", fmt::format("the usual minimum of {} runs: this budget made {}",
                                            kRunsOfATableMin, summary.runs)});
-    std::vector<std::string> missed;
-    for (const auto& [name, tally] : summary.asked_faults())
-      if (coverage.is_one_seed && tally.hit == 0) missed.push_back(name);
-    if (!missed.empty())
-      all.back().text += fmt::format(", without the faults {}", fmt::join(missed, ", "));
+  }
+  std::vector<std::string> missed;
+  for (const auto& [name, tally] : summary.asked_faults())
+    if (coverage.is_one_seed && tally.hit == 0) missed.push_back(name);
+  if (!missed.empty() && summary.broke == 0) {
+    all.push_back({"few-runs", fmt::format("the faults {}: they hit nothing in this one run",
+                                           fmt::join(missed, ", "))});
   }
   if (!coverage.decided.empty() || !coverage.api_calls.empty()) return;
   add_never_called(summary, all);

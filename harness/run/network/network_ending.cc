@@ -13,7 +13,7 @@
 #include "checker/judge/model_report.h"
 #include "checker/model/call_errors.h"
 #include "harness/run/awaited_read.h"
-#include "harness/run/failed_calls.h"
+#include "harness/run/ending.h"
 #include "harness/run/inconclusive.h"
 #include "harness/run/network/change_text.h"
 #include "harness/support/text/words.h"
@@ -24,7 +24,7 @@
 namespace causalcheck {
 namespace {
 
-constexpr std::int64_t kLongPatienceMs = 600'000;
+constexpr std::int64_t kLongPatienceMs = kVirtualPatience / std::chrono::milliseconds(1);
 constexpr std::int64_t kCatchUpMs = 70'000;
 
 /// Whether it never had an answer, not even an error.
@@ -387,7 +387,7 @@ std::optional<Report> NetworkEnding::run() && {
     probes = unanswered_methods();
   } else {
     // These come first, since the write may give their key a value of another type.
-    for (ApiCall& call : failed_calls(driver_.history())) {
+    for (EndingRule ending = ending_of(driver_.history(), {}); RequiredCall & call : ending.calls) {
       if (driver_.contract().takes_node(call.invocation)) {
         changes_of_members.push_back(std::move(call.invocation));
       } else if (!may_need_absent_node(call.invocation)) {

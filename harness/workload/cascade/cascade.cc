@@ -320,9 +320,10 @@ void Cascade::drain() {
   if (reopener != active && power_use_.reopen_permille > 0) {
     static_cast<void>(upkeep(reopener->id, reopener->powers, Upkeep::kReopen));
   }
-  end_run(*plan_, nullptr,
-          {calls_, recorder_, runtime, topics_, nodes_, times_.call_deadline, declared_.lag_max,
-           reader_of});
+  end_run(
+      *plan_, nullptr,
+      {calls_, recorder_, runtime, topics_, nodes_, times_.call_deadline, declared_.lag_max,
+       reader_of, nullptr, simulation_ == nullptr ? Time::zero() : patience_in_simulation(*plan_)});
   count_refused_writes();
 }
 

@@ -88,6 +88,8 @@ struct Workload {
 /// Environment variables that matter to a backend, by name. Whoever makes the backend sets them.
 using Environment = std::map<std::string, std::string>;
 
+inline constexpr std::uint32_t kSimulationRules = 2;
+
 inline constexpr std::uint32_t kLongFaultPicks = 840;
 inline constexpr std::uint32_t kLongFaultMaxMs = 600'000;
 inline constexpr std::uint32_t kLongFaultsMax = 64;  // of one run
@@ -167,6 +169,9 @@ struct Plan {
   /// Its `choices` also pause or kill clients between the storage calls of a simulation. A plan
   /// without choices always may; plans that were saved without it keep their histories.
   bool interrupts_calls = false;
+  /// The rules under which a simulation recorded `choices`. A plan without choices follows
+  /// kSimulationRules. Since 2, the script's faults hit storage calls, and the run has an ending.
+  std::uint32_t simulation_rules = 1;
   bool operator==(const Plan&) const = default;
 };
 

@@ -57,6 +57,11 @@ struct ScriptSize {
 /// Empty if it can.
 [[nodiscard]] std::string_view misfit_of_network(const Plan& plan, bool has_nodes);
 
+/// Whether a simulation of `plan` has to follow the rules of an earlier release.
+[[nodiscard]] inline bool has_older_simulation(const Plan& plan) {
+  return plan.choices && plan.simulation_rules < kSimulationRules;
+}
+
 /// Gives `plan` the clients, topics and armed faults that its script needs.
 void fit_to_script(Plan& plan);
 

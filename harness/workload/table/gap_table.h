@@ -46,6 +46,7 @@ enum class Gap : std::uint8_t {
   kIgnoredTurns,
   kSecondStore,
   kExactReplay,
+  kForbiddenFault,
   // The rest are hints: the store does not promise them, or the chosen mode cannot reach them.
   kUnprefixedKeys,
   kSharedRead,
@@ -61,6 +62,10 @@ enum class Gap : std::uint8_t {
   kWriteCycles,
   kLargerStore,
   kProgressDuringFaults,
+  kProgressAfterFaults,
+  kProgressAfterDiskError,
+  kWritesAtEveryConnection,
+  kReadsBeforeSync,
   kLongestTimer,
 };
 

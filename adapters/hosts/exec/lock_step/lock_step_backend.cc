@@ -213,6 +213,15 @@ void LockStepBackend::detach() {
   faults_.end();
 }
 
+void LockStepBackend::wait_between_tries(Time time, bool is_first) {
+  if (!is_first) program_.drop_steps_from(steps_before_try_);
+  const Time until = program_.now() + time;
+  while (step_in_order(until)) {
+  }
+  program_.advance_to(until);
+  steps_before_try_ = program_.transcript().size();
+}
+
 // The first request of a session is its open.
 LockStepBackend::Caller LockStepBackend::caller_of(std::uint64_t session) {
   Caller next = std::exchange(next_caller_, {});

@@ -42,6 +42,7 @@ class LockStepBackend : public ExecBackend, public Simulated, private ExecChanne
   void attach(DeterministicScheduler& scheduler, FaultInjector* faults) override;
   void detach() override;
   void between_calls() override { gatekeeper_->between_calls(); }
+  void wait_between_tries(Time time, bool is_first) override;
   [[nodiscard]] FaultSet storage_faults() const override { return declared_.faults; }
   void trace() override { start_.trace = true; }
   [[nodiscard]] const std::vector<SimulatedStep>& steps() const override {
@@ -105,6 +106,7 @@ class LockStepBackend : public ExecBackend, public Simulated, private ExecChanne
   std::map<std::uint64_t, Caller> sessions_of_run_{};
   Caller next_caller_{};  // of the open or the drain that is about to be sent
   Time runtime_seen_{};   // outside of a run: the callers' time after the last request
+  std::size_t steps_before_try_ = 0;
   std::optional<StoreFailure> deadlock_{};
   OverlapCounter overlaps_{};
   RunInfo last_run_{};

@@ -233,6 +233,11 @@ std::optional<Result<ExecFrame>> Stepper::take(std::uint64_t request) {
   return std::move(requests_.extract(request).mapped().response);
 }
 
+void Stepper::drop_steps_from(std::size_t first) {
+  std::erase_if(effects_, [first](const auto& effect) { return effect.second >= first; });
+  transcript_.drop_from(first);
+}
+
 void Stepper::warn(const std::string& warning) {
   if (warned_.size() == kWarningsMax || !warned_.insert(warning).second) return;
   warnings_.push_back(shown(scrub_secrets(warning), kWarningBytesMax));

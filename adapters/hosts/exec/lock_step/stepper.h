@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -48,6 +49,8 @@ class Stepper {
   void open(std::uint64_t id, bool through, Time time);
   /// REQUIRES: there is a timer.
   void fire_timer();
+  /// The next step comes no earlier than `time`.
+  void advance_to(Time time) { now_ = std::max(now_, time); }
 
   /// The oldest first.
   [[nodiscard]] std::vector<Gate>& gates() { return gates_; }
@@ -70,6 +73,7 @@ class Stepper {
   /// The first error of this run that nothing in the store caught; empty if there was none.
   [[nodiscard]] const std::string& crash() const { return crash_; }
   [[nodiscard]] const Transcript& transcript() const { return transcript_; }
+  void drop_steps_from(std::size_t first);
   void hide_lists(bool hides) { transcript_.hide_lists(hides); }
   void warn(const std::string& warning);
   [[nodiscard]] std::vector<std::string> take_warnings();

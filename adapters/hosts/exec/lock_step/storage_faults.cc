@@ -6,6 +6,8 @@
 #include <chrono>
 #include <utility>
 
+#include "harness/store/simulated.h"
+
 namespace causalcheck {
 namespace {
 
@@ -34,7 +36,8 @@ void StorageFaults::end() {
 
 // Clients may share a storage call, so the window is that of a link and concerns them all.
 std::size_t StorageFaults::open_window(FaultKind kind, const std::string& client) {
-  return *open_.insert(injector_->began(kind, client.empty() ? "storage" : client + ">storage"))
+  return *open_
+              .insert(injector_->began(kind, (client.empty() ? "" : client + '>') + kStorageTarget))
               .first;
 }
 

@@ -26,6 +26,12 @@
 namespace causalcheck::cli {
 namespace {
 
+/// A cluster gets all its long faults unless the user names some.
+bool has_default_of_cluster(const FuzzArguments& a, const FaultPowers& powers) {
+  return !a.faults_given && a.long_faults != "none" && !a.every_interleaving &&
+         powers.failover != nullptr && powers.failover->failover_traits().in_every_run;
+}
+
 Attempt<FaultSet> kinds_asked_for(const FuzzArguments& a, Backend& backend) {
   const FaultPowers powers = powers_of(backend);
   const FailoverTraits traits =
@@ -35,9 +41,7 @@ Attempt<FaultSet> kinds_asked_for(const FuzzArguments& a, Backend& backend) {
   if (!names) return Refusal::because("--faults: " + names.error().text);
   FaultSet kinds = faults_of(*names);
   const bool has_long_faults = a.long_faults != "none";
-  if (!a.faults_given && traits.in_every_run && has_long_faults && !a.every_interleaving) {
-    kinds = traits.kinds;
-  }
+  if (has_default_of_cluster(a, powers)) kinds = traits.kinds;
   if (const FaultSet only_long = kinds & traits.kinds & kOnlyLongFaults;
       !has_long_faults && !only_long.empty()) {
     if (a.faults != "heavy") {
@@ -97,6 +101,10 @@ Attempt<void> use_faults(const FuzzArguments& a, Backend& backend, CampaignOptio
   const Attempt<FaultSet> kinds = kinds_asked_for(a, backend);
   if (!kinds) return kinds.error();
   options.plan.faults = names_of(*kinds);
+  if (const FaultPowers powers = powers_of(backend);
+      has_default_of_cluster(a, powers) || names_all_faults(a.faults)) {
+    options.forbidden_faults = forbidden_faults(powers);
+  }
   if (kinds->empty() && has_nodes(powers_of(backend))) {
     options.subject_flags += " --faults none";  // which is not the default there
   }

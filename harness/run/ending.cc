@@ -1,0 +1,138 @@
+#include "harness/run/ending.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <tuple>
+#include <utility>
+
+#include "checker/judge/fault_overlap.h"
+#include "checker/model/call_errors.h"
+#include "harness/store/simulated.h"
+#include "harness/workload/table/offer.h"
+#include "harness/workload/table/probing_calls.h"
+
+namespace causalcheck {
+namespace {
+
+bool is_plain_read(const Invocation& call) {
+  return row_of(call.verb).only_reads_map() || call.verb == ApiVerb::kLength;
+}
+
+/// The latest first. Off a network, each client's writes count by themselves.
+std::vector<ApiCall> failed_calls(const History& history, bool has_nodes) {
+  std::vector<ApiCall> failed;
+  std::set<std::tuple<std::string, Datum, ClientId>> seen;
+  for (std::size_t i = history.api_calls.size(); i-- > 0;) {
+    if (!history.api_calls[i].reply.is_unknown()) continue;
+    ApiCall call = history.api_calls[i];
+    Invocation& made = call.invocation;
+    if (made.verb == ApiVerb::kDrain) made = {ApiVerb::kDequeue};
+    const ApiVerbRow& row = row_of(made.verb);
+    if ((!row.is_listed && made.verb != ApiVerb::kOperation) || row.opens_handle() ||
+        made.on.is_number())
+      continue;
+    // Elsewhere, a call that neither raised an error nor hung was kept from the store by a fault.
+    // Maintenance need not finish at every node.
+    const bool needs_error = !has_nodes || row.group == ApiGroup::kUpkeep;
+    const bool has_error =
+        call.reply.status == ApiReply::Status::kThrew ||
+        (!has_nodes && (call.reply.facts || call.reply.fatal == FatalEnd::kHang));
+    if ((needs_error && !has_error) || model::may_refuse(i, history)) continue;
+    made.handle = 0;
+    const Datum key = made.verb == ApiVerb::kGet && has_error ? made.arguments : Datum();
+    const ClientId writer = has_nodes || is_plain_read(made) ? 0 : call.client;
+    if (seen.emplace(made.method(), key, writer).second) failed.push_back(std::move(call));
+  }
+  return failed;
+}
+
+/// A read of the key that probing_calls writes, or of the length of a queue.
+std::optional<Invocation> probing_read(const TableOffer& offer) {
+  for (Invocation method : methods_in(offer)) {
+    if (method.verb == ApiVerb::kLength) return method;
+    if (method.verb != ApiVerb::kGet) continue;
+    const std::vector<ApiCall> writes = probing_calls(offer);
+    if (writes.empty() || writes.front().invocation.verb != ApiVerb::kPut) continue;
+    method.arguments = Datum::of_list({writes.front().invocation.arguments.at(0)});
+    return method;
+  }
+  return std::nullopt;
+}
+
+/// The end of the last fault that has hit a node, and neither a client nor its storage calls.
+std::optional<Position> end_of_node_faults(const History& history) {
+  std::optional<Position> end;
+  for (const FaultWindow& fault : history.faults) {
+    if (!client_concerned(fault, history) && !fault.target.ends_with(kStorageTarget))
+      end = std::max(end.value_or(0), fault.end);
+  }
+  return end;
+}
+
+}  // namespace
+
+bool acknowledges_write_from(Position from, const History& history) {
+  const auto is_write = [from](const ApiCall& call) {
+    return row_of(call.invocation.verb).writes && call.start >= from && call.reply.is_ok();
+  };
+  return std::ranges::any_of(history.api_calls, is_write) ||
+         std::ranges::any_of(history.operations, [from](const Operation& o) {
+           return o.is_write() && o.start >= from && o.end != kNever && o.outcome == Outcome::kOk;
+         });
+}
+
+EndingRule ending_of(const History& history, const EndingClock& clock) {
+  const TableOffer offer = offer_in(history);
+  std::vector<ApiCall> failed = failed_calls(history, offer.network.has_value());
+  EndingRule ending;
+  if (offer.network) {
+    for (ApiCall& call : failed) ending.calls.push_back({std::move(call.invocation)});
+    return ending;
+  }
+  if (std::ranges::any_of(history.faults, &model::harms_disk)) {
+    if (!failed.empty()) ending.excuse = Gap::kProgressAfterDiskError;
+    return ending;
+  }
+  // A store in a folder has started again by the time that its fault ends.
+  const std::optional<Position> healed =
+      offer.is_in_folder ? std::nullopt : end_of_node_faults(history);
+  ending.follows_node_fault = healed.has_value();
+  ending.limit = clock.is_virtual ? std::max(kVirtualPatience, clock.node_recovery)
+                 : healed         ? clock.node_recovery
+                                  : clock.call_timeout;
+
+  std::set<ClientId> connections{0};
+  for (const ApiCall& call : history.api_calls) {
+    if (offer.connects) connections.insert(call.client);
+  }
+  const std::vector<ClientId> anywhere(connections.begin(), connections.end());
+  const auto read_everywhere = [&](const Invocation& read) {
+    for (const ClientId client : anywhere) ending.calls.push_back({read, {client}});
+  };
+  // Without a read, only its writes can show that a connection is of any use.
+  const std::optional<Invocation> read =
+      healed && offer.connects ? probing_read(offer) : std::nullopt;
+  for (const ApiCall& call : failed) {
+    if (is_plain_read(call.invocation)) {
+      read_everywhere(call.invocation);
+    } else {
+      ending.calls.push_back({call.invocation, read ? anywhere : std::vector{call.client}});
+      if (read && call.start > *healed) ending.excuse = Gap::kWritesAtEveryConnection;
+    }
+  }
+  if (read) read_everywhere(*read);
+  // In real time await_recovery asks for this write, and can tell a cluster from its adapter.
+  if (clock.is_virtual && healed && acknowledges_write_from(0, history) &&
+      !acknowledges_write_from(*healed, history)) {
+    for (const ApiCall& call : probing_calls(offer)) {
+      const ApiVerb verb = call.invocation.verb;
+      // An operation of the user's may be refused for its arguments.
+      if (verb != ApiVerb::kDrain)
+        ending.calls.push_back({call.invocation, anywhere, verb == ApiVerb::kOperation});
+    }
+  }
+  return ending;
+}
+
+}  // namespace causalcheck
