@@ -457,6 +457,7 @@ causalcheck_add_library(
     workload/table/pools.cc workload/table/pools.h
     workload/table/revisions.cc workload/table/revisions.h
     workload/table/run_kinds.cc workload/table/run_kinds.h
+    workload/table/small_draws.cc workload/table/small_draws.h
     workload/table/store_access.cc workload/table/store_access.h
     workload/table/queue_drain.cc workload/table/queue_drain.h
     workload/table/store_guard.cc workload/table/store_guard.h

@@ -141,10 +141,11 @@ struct TableOffer {
 
   std::optional<NetworkOffer> network{};
 
-  // Only OffersApi::api_offer has these three.
+  // Only OffersApi::api_offer has these four.
   bool takes_bursts = false;
-  bool nests_handles = false;  // a transaction or snapshot can open a cursor
-  bool checks_events = false;  // its event loop has the steps `disk` and `check`
+  bool nests_handles = false;      // a transaction or snapshot can open a cursor
+  bool checks_events = false;      // its event loop has the steps `disk` and `check`
+  bool has_storage_calls = false;  // it is simulated, and faults can strike below its code
 
   /// Whether one object of the store can be called in tight loops.
   [[nodiscard]] bool can_burst() const {

@@ -151,6 +151,8 @@ struct CampaignOptions {
   /// The faults that were asked for by default or by a profile, and that this machine forbids. Each
   /// has its reason.
   std::map<std::string, std::string> forbidden_faults{};
+  /// With `plans_evidence`, and for a simulated table: small programs get a share of the work.
+  bool small_programs = false;
 };
 
 /// A kind of violation that a campaign met, and the lowest seed that showed it.

@@ -1,6 +1,7 @@
 #include "harness/campaign/evidence.h"
 
 #include <algorithm>
+#include <bit>
 
 #include "checker/visible.h"
 #include "harness/campaign/gaps.h"
@@ -95,6 +96,33 @@ std::uint64_t attempts_at(const Aim& aim, const CampaignSummary& summary) {
   return found == summary.aimed_runs.end() ? 0 : found->second;
 }
 
+FaultSet faults_with_unmet_writes(const CampaignSummary& summary) {
+  // A queue may deliver any message again after a fault, so nothing decides an ack or a nack then.
+  const auto can_meet = [](const std::string& name) {
+    const ApiVerb verb = verb_of_method(name);
+    return row_of(verb).writes && verb != ApiVerb::kAck && verb != ApiVerb::kNack;
+  };
+  FaultSet kinds;
+  for (const auto& [fault, verbs] : unmet_verbs(summary.coverage)) {
+    const std::optional<FaultKind> kind = parse_fault_kind(fault);
+    // After corruption, any write may be lost.
+    if (kind && kind != FaultKind::kCorruption && std::ranges::any_of(verbs, can_meet))
+      kinds.insert(*kind);
+  }
+  return kinds;
+}
+
+std::uint64_t usual_runs(const CampaignSummary& summary) {
+  return summary.runs - std::min(summary.runs, attempts_at({Aim::Goal::kSmallProgram}, summary));
+}
+
+std::uint64_t points_in(const std::map<std::string, std::uint64_t>& masks) {
+  std::uint64_t points = 0;
+  for (const auto& [method, mask] : masks)
+    points += static_cast<std::uint64_t>(std::popcount(mask));
+  return points;
+}
+
 bool has_few_runs(const CampaignSummary& summary) {
   std::uint64_t images = 0;
   std::uint64_t disk_faults = 0;
@@ -103,7 +131,7 @@ bool has_few_runs(const CampaignSummary& summary) {
     disk_faults += summary[kind].hit;
   }
   if (images >= kImagesOfAFolderMin && disk_faults >= kDiskFaultsOfAFolderMin) return false;
-  return summary.runs < kRunsOfATableMin && !summary.coverage.api_calls.empty() &&
+  return usual_runs(summary) < kRunsOfATableMin && !summary.coverage.api_calls.empty() &&
          summary.long_faults == LongFaultTally{};
 }
 
@@ -122,7 +150,7 @@ std::vector<std::string> methods_out_of_time(const CampaignSummary& summary) {
 std::vector<std::string> untested_for_lack_of_time(const CampaignSummary& summary) {
   if (!summary.ran_out_of_time || !can_still_hold(summary)) return {};
   std::vector<std::string> untested = methods_out_of_time(summary);
-  if (summary.runs >= kRunsToGiveUp) return untested;
+  if (usual_runs(summary) >= kRunsToGiveUp) return untested;
   for (const MissingEvidence& one : missing_evidence(summary)) {
     const bool is_gap = std::ranges::any_of(one.aims, [&](const Aim& aim) {
       return aim.goal < Aim::Goal::kFaults && attempts_at(aim, summary) >= kPromptAttempts;

@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -39,6 +40,14 @@ struct MissingEvidence {
 [[nodiscard]] bool has_nothing_to_hit(const std::string& fault, const CampaignSummary& summary);
 
 [[nodiscard]] std::uint64_t attempts_at(const Aim& aim, const CampaignSummary& summary);
+
+/// The faults that have hit, and that some verb which writes has not met yet.
+[[nodiscard]] FaultSet faults_with_unmet_writes(const CampaignSummary& summary);
+
+/// The runs other than small programs, which are too short to count towards a minimum.
+[[nodiscard]] std::uint64_t usual_runs(const CampaignSummary& summary);
+/// The number of points in the masks of Coverage::points_seen or points_held.
+[[nodiscard]] std::uint64_t points_in(const std::map<std::string, std::uint64_t>& masks);
 
 /// Whether a table has had less than that minimum. A cluster's long faults have their own count.
 [[nodiscard]] bool has_few_runs(const CampaignSummary& summary);

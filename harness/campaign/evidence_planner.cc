@@ -59,6 +59,11 @@ std::vector<EvidencePlanner::Candidate> EvidencePlanner::candidates(const Campai
                                          : kAttemptsAtRequired});
     }
   }
+  const FaultSet unmet = phase == Phase::kOvertime ? faults_with_unmet_writes(all) : FaultSet();
+  for (std::uint32_t i = 0; i < unmet.size(); ++i) {
+    if (!is_left_to_long_faults(options_.plan, unmet.nth(i)))
+      found.push_back({{kOneFault, unmet.nth(i)}, 2 * kPromptAttempts});
+  }
   if (is_table && !is_counted && all.overlaps_inside == 0) found.push_back({{kRaces}, 1});
   for (Candidate& one : found) {
     one.aim.attempt = static_cast<std::uint32_t>(attempts_at(one.aim, all));
@@ -70,6 +75,24 @@ std::vector<EvidencePlanner::Candidate> EvidencePlanner::candidates(const Campai
 EvidencePlanner::Step EvidencePlanner::next(std::uint32_t number, AimSupport support, Phase phase,
                                             CampaignSummary& summary) {
   if (!options_.plans_evidence) return {};
+  const Step step = next_for_evidence(number, support, phase, summary);
+  const bool has_budget = phase == Phase::kEarly || phase == Phase::kUnderWay;
+  if (step.aimed_seed || !options_.small_programs || !has_budget || options_.runs == 1 ||
+      (options_.runs && options_.shards > 1))
+    return step;
+  // Steps do not depend on the load, so a campaign with counted runs always makes the same ones.
+  const Coverage& work = summary.coverage;
+  const std::uint64_t share = options_.runs ? work.other_steps / 2 : 2 * work.other_steps;
+  if (summary.runs == 0 || work.small_steps > share) return step;
+  std::uint64_t& made = summary.aimed_runs[Aim{Aim::Goal::kSmallProgram}.name()];
+  // A program that never runs makes no steps.
+  if (made > work.small_steps) return step;
+  return {
+      small_program_seed(made++ * options_.jobs + number, options_.first_seed + options_.shard)};
+}
+
+EvidencePlanner::Step EvidencePlanner::next_for_evidence(std::uint32_t number, AimSupport support,
+                                                         Phase phase, CampaignSummary& summary) {
   if (phase == Phase::kEarly && (support != AimSupport::kScripts || options_.runs)) return {};
   // One seed alone repeats a run, and counted shards get their evidence together.
   if (options_.runs && (options_.runs == 1 || options_.shards > 1)) return {};
@@ -86,10 +109,11 @@ EvidencePlanner::Step EvidencePlanner::next(std::uint32_t number, AimSupport sup
   if (is_extra && !can_still_hold(all)) return {};
   const std::vector<Candidate> open = candidates(all, support, phase);
   if (open.empty()) {
+    const bool lacks_evidence =
+        std::ranges::any_of(missing_evidence(all), &MissingEvidence::is_required) ||
+        (phase == Phase::kOvertime && !faults_with_unmet_writes(all).empty());
     return {.needs_more_seeds =
-                has_few_runs(all) ||
-                (all.runs < kRunsToGiveUp &&
-                 std::ranges::any_of(missing_evidence(all), &MissingEvidence::is_required))};
+                has_few_runs(all) || (usual_runs(all) < kRunsToGiveUp && lacks_evidence)};
   }
   const Aim aim =
       std::ranges::min_element(open, {}, [](const Candidate& one) { return one.aim.attempt; })->aim;

@@ -25,6 +25,7 @@ void estimate_time_needed(CampaignResult& result, std::chrono::nanoseconds spent
 /// Aimed runs come on top of the ordinary seeds, and never replace one. A timed campaign of a table
 /// begins with them. Other timed campaigns make them after a quarter of the time, and a campaign
 /// with counted runs after its last seed. The aim with the fewest attempts goes first.
+/// Between them, small programs keep up with the work of all other runs.
 class EvidencePlanner {
  public:
   enum class Phase : std::uint8_t {
@@ -57,6 +58,8 @@ class EvidencePlanner {
     std::uint64_t attempts_max = 0;
   };
 
+  [[nodiscard]] Step next_for_evidence(std::uint32_t number, AimSupport support, Phase phase,
+                                       CampaignSummary& summary);
   [[nodiscard]] std::vector<Candidate> candidates(const CampaignSummary& all, AimSupport support,
                                                   Phase phase) const;
 

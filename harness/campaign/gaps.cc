@@ -121,9 +121,7 @@ void add_undecided(const Coverage& coverage, std::vector<Untested>& all) {
   add_by_reason("left-out", coverage.left_out, all);
 }
 
-void add_unmet_pairs(const Coverage& coverage, std::vector<Untested>& all) {
-  constexpr std::size_t kGroupsMax = 3;
-  constexpr std::size_t kVerbsMax = 6;
+std::map<std::string, std::vector<std::string>> unmet_verbs(const Coverage& coverage) {
   std::set<std::string> verbs;
   for (const auto& [method, decided] : coverage.decided) {
     const std::optional<Invocation> call = invocation_of(method);
@@ -131,11 +129,19 @@ void add_unmet_pairs(const Coverage& coverage, std::vector<Untested>& all) {
     const ApiVerbRow& row = row_of(call->verb);
     if (row.is_listed || call->verb == ApiVerb::kOperation) verbs.emplace(row.name);
   }
-  std::map<std::vector<std::string>, std::vector<std::string>> faults_by_verbs;
+  std::map<std::string, std::vector<std::string>> by_fault;
   for (const auto& [fault, met] : coverage.decided_after_fault) {
-    std::vector<std::string> unmet;
-    std::ranges::copy_if(verbs, std::back_inserter(unmet),
+    std::ranges::copy_if(verbs, std::back_inserter(by_fault[fault]),
                          [&met = met](const std::string& verb) { return !met.contains(verb); });
+  }
+  return by_fault;
+}
+
+void add_unmet_pairs(const Coverage& coverage, std::vector<Untested>& all) {
+  constexpr std::size_t kGroupsMax = 3;
+  constexpr std::size_t kVerbsMax = 6;
+  std::map<std::vector<std::string>, std::vector<std::string>> faults_by_verbs;
+  for (const auto& [fault, unmet] : unmet_verbs(coverage)) {
     if (!unmet.empty()) faults_by_verbs[unmet].push_back(fault);
   }
   std::vector<std::string> groups;

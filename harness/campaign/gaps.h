@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -37,7 +38,9 @@ void add_undecided(const Coverage& coverage, std::vector<Untested>& all);
 /// is not strict, or all gaps are declared.
 [[nodiscard]] std::string why_not_strict(const CampaignSummary& summary);
 
-/// Names the verbs of a table that had results to check, but none after one of the faults that hit.
+/// By each fault that hit: the verbs of a table that had results to check, but none after it.
+[[nodiscard]] std::map<std::string, std::vector<std::string>> unmet_verbs(const Coverage& coverage);
+/// Names those.
 void add_unmet_pairs(const Coverage& coverage, std::vector<Untested>& all);
 
 }  // namespace causalcheck

@@ -60,6 +60,7 @@ void TablePace::fit(std::chrono::nanoseconds elapsed, Plan& plan) const {
   const std::size_t room = std::max(
       kPacedCallsLeast, static_cast<std::size_t>(std::max(time_left, kTimeOfAnyRun) / *of_a_call_));
   if (plan.script.size() <= room) return;
+  const bool has_random_faults = faults_of(plan.faults) != faults_in(plan.script);
   const std::size_t settle = settle_in(plan.script);
   model::TransactionRule transaction(true);
   std::size_t end = 0;
@@ -71,7 +72,7 @@ void TablePace::fit(std::chrono::nanoseconds elapsed, Plan& plan) const {
   plan.script.erase(plan.script.begin() + static_cast<std::ptrdiff_t>(end),
                     plan.script.begin() + static_cast<std::ptrdiff_t>(settle));
   plan.events = static_cast<std::uint32_t>(plan.script.size());
-  plan.faults = names_of(faults_in(plan.script));
+  if (!has_random_faults) plan.faults = names_of(faults_in(plan.script));
 }
 
 }  // namespace causalcheck

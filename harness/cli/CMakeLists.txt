@@ -16,6 +16,7 @@ foreach(example IN ITEMS PYTHON_LOG=skeletons/log.py PYTHON_KEYS=skeletons/keys.
                          PYTHON_STEPS=python/causalcheck/_steps.py PYTHON_WORLD=python/causalcheck/_world.py
                          PYTHON_S3=python/causalcheck/_s3.py
                          NODE_FILES=node/simulation-files.js NODE_REQUESTS=node/simulation-requests.js
+                         NODE_FETCH=node/simulation-fetch.js
                          PYTHON_CLOCKS=python/causalcheck/_clocks.py PYTHON_FILES=python/causalcheck/_files.py
                          PYTHON_REPLACE=python/causalcheck/_replace.py PYTHON_REQUESTS=python/causalcheck/_requests.py
                          PYTHON_THREADS=python/causalcheck/_threads.py

@@ -147,6 +147,7 @@ Skeleton simulated_node_skeleton(const Names& names, const OwnPlace& place) {
   skeleton.files.push_back({"simulation-s3.js", std::string(kNodeS3)});
   skeleton.files.push_back({"simulation-files.js", std::string(kNodeFiles)});
   skeleton.files.push_back({"simulation-requests.js", std::string(kNodeRequests)});
+  skeleton.files.push_back({"simulation-fetch.js", std::string(kNodeFetch)});
   return skeleton;
 }
 

@@ -75,6 +75,7 @@ Attempt<void> FaultInjector::begin(const Plan& plan, std::function<void()> on_se
   }
   if (const auto begun = begin_long_fault(plan); !begun) return begun;
   is_scripted_ = !plan.script.empty();
+  has_hold_ = has_hold(plan.script);
   scripts_offline_ = faults_in(plan.script).contains(FaultKind::kOffline);
   mask_sites();
   Choices& choices = scheduler_.choices_of(plan.clients, ChoiceUse::kFaults);
@@ -259,12 +260,17 @@ DrawnFault FaultInjector::draw(Choices& choices, FaultSite site) {
   return fault;
 }
 
-DrawnFault FaultInjector::draw_for_storage(FaultSet possible) {
+FaultSet FaultInjector::armed_for_storage(FaultSet possible) const {
   for (std::uint32_t i = 0; i < kFaultsInsideCalls.size(); ++i) {
     const FaultKind kind = kFaultsInsideCalls.nth(i);
     if (!inside_calls_.contains(kind)) possible.erase(kind);
   }
-  possible_[static_cast<std::size_t>(FaultSite::kStorage)] = possible & armed_;
+  return stopped_ ? FaultSet() : possible & armed_;
+}
+
+DrawnFault FaultInjector::draw_for_storage(FaultSet possible) {
+  if (has_hold_) return {};
+  possible_[static_cast<std::size_t>(FaultSite::kStorage)] = armed_for_storage(possible);
   return draw(scheduler_.choices_of(0, ChoiceUse::kFaults), FaultSite::kStorage);
 }
 

@@ -129,6 +129,12 @@ class FaultInjector final : public LinkFaults {
 
   /// The fault of a storage call that `possible` can strike. Never waits.
   [[nodiscard]] DrawnFault draw_for_storage(FaultSet possible);
+  /// Those of `possible` that this run can inject into a storage call.
+  [[nodiscard]] FaultSet armed_for_storage(FaultSet possible) const;
+  /// Whether a fault of this kind can strike a whole call, before the program gets it.
+  [[nodiscard]] bool strikes_sessions(FaultKind kind) const {
+    return possible_[static_cast<std::size_t>(FaultSite::kCommit)].contains(kind);
+  }
   /// Whether storage calls of this run can meet kFaultsInsideCalls; see Plan::interrupts_calls.
   [[nodiscard]] bool interrupts_calls() const { return !inside_calls_.empty(); }
   [[nodiscard]] bool stopped() const { return stopped_; }
@@ -269,6 +275,7 @@ class FaultInjector final : public LinkFaults {
   std::map<Position, PlannedCall> noted_{};
   bool reaches_all_ = false;
   FaultSet inside_calls_{};  // those of kFaultsInsideCalls that storage calls can meet
+  bool has_hold_ = false;    // then only the script's faults strike storage calls
   bool is_scripted_ = false;
   bool scripts_offline_ = false;  // otherwise only the clients of a cascade go offline
   std::vector<ClientWindow> open_windows_{};

@@ -40,6 +40,10 @@ inline constexpr const char* kDeathsInCalls = "clients that die between two requ
 /// Whether `words` asks for whatever the backend supports, and so for those too.
 [[nodiscard]] bool names_all_faults(std::string_view words);
 
+[[nodiscard]] inline bool is_simulated_table(const FaultPowers& powers) {
+  return powers.simulation != nullptr && powers.api != nullptr;
+}
+
 /// Whether the backend is a set of nodes on a simulated network.
 [[nodiscard]] bool has_nodes(const FaultPowers& powers);
 

@@ -46,6 +46,10 @@ void Coverage::merge(const Coverage& other) {
   node_calls += other.node_calls;
   burst_calls += other.burst_calls;
   burst_overlaps += other.burst_overlaps;
+  small_steps += other.small_steps;
+  other_steps += other.other_steps;
+  for (const auto& [method, points] : other.points_seen) points_seen[method] |= points;
+  for (const auto& [method, points] : other.points_held) points_held[method] |= points;
   lacks_delete = lacks_delete || other.lacks_delete;
   lacks_read_then_write = lacks_read_then_write || other.lacks_read_then_write;
   topics = std::max(topics, other.topics);

@@ -101,6 +101,12 @@ struct Coverage {
   /// Of runs with bursts: the calls, and those that began before the previous one had returned.
   std::uint64_t burst_calls = 0;
   std::uint64_t burst_overlaps = 0;
+  /// Of a simulation: the steps of its small programs and of all other runs, and by method the
+  /// masks of SimulatedWork.
+  std::uint64_t small_steps = 0;
+  std::uint64_t other_steps = 0;
+  std::map<std::string, std::uint64_t> points_seen{};
+  std::map<std::string, std::uint64_t> points_held{};
 
   void offer(CallType type) { offered_calls |= 1U << static_cast<unsigned>(type); }
   [[nodiscard]] bool offers(CallType type) const {

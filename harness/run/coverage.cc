@@ -4,8 +4,10 @@
 #include <vector>
 
 #include "harness/store/backend_powers.h"
+#include "harness/store/simulated.h"
 #include "harness/store/speaks_exec.h"
 #include "harness/workload/cascade/cascade.h"
+#include "harness/workload/plan/aim.h"
 
 namespace causalcheck {
 namespace {
@@ -63,6 +65,15 @@ void add_coverage(const Cascade& cascade, const History& history, Coverage& cove
   coverage.lacks_read_then_write = could.transact && !could.transactions.read_then_write;
   coverage.topics = static_cast<std::uint32_t>(history.topics.size());
   if (has_keys) coverage.keys_alive = most_keys_alive(history);
+}
+
+void add_simulated_work(const Plan& plan, const SimulatedWork& work, Coverage& coverage) {
+  (is_small_program(plan.seed) ? coverage.small_steps : coverage.other_steps) += work.steps;
+  const auto held = std::ranges::find_if(
+      plan.script, [](const ScriptEntry& one) { return one.hold.has_value(); });
+  if (held == plan.script.end()) return;
+  coverage.points_seen[held->invocation.method()] |= work.points_seen;
+  coverage.points_held[held->invocation.method()] |= work.points_held;
 }
 
 bool may_find_no_value(const History& history, const Operation& read) {

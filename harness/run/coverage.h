@@ -10,12 +10,17 @@
 namespace causalcheck {
 
 class Cascade;
+struct Plan;
+struct SimulatedWork;
 
 /// The part of Coverage that is the same in all runs of `backend`.
 [[nodiscard]] Coverage coverage_of(Backend& backend);
 
 /// Adds the last run of `cascade`, which recorded `history`.
 void add_coverage(const Cascade& cascade, const History& history, Coverage& coverage);
+
+/// Adds a simulated run of `plan`.
+void add_simulated_work(const Plan& plan, const SimulatedWork& work, Coverage& coverage);
 
 /// The advice for errors of reads that may_find_no_value.
 inline constexpr std::string_view kMissingKeyAdvice =

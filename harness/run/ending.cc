@@ -1,6 +1,7 @@
 #include "harness/run/ending.h"
 
 #include <algorithm>
+#include <numeric>
 #include <set>
 #include <string>
 #include <tuple>
@@ -101,12 +102,10 @@ EndingRule ending_of(const History& history, const EndingClock& clock) {
   ending.limit = clock.is_virtual ? std::max(kVirtualPatience, clock.node_recovery)
                  : healed         ? clock.node_recovery
                                   : clock.call_timeout;
+  ending.tries_of_a_loop = clock.node_recovery / clock.call_timeout;
 
-  std::set<ClientId> connections{0};
-  for (const ApiCall& call : history.api_calls) {
-    if (offer.connects) connections.insert(call.client);
-  }
-  const std::vector<ClientId> anywhere(connections.begin(), connections.end());
+  std::vector<ClientId> anywhere(offer.connects ? history.clients.size() : 1);
+  std::iota(anywhere.begin(), anywhere.end(), 0);
   const auto read_everywhere = [&](const Invocation& read) {
     for (const ClientId client : anywhere) ending.calls.push_back({read, {client}});
   };

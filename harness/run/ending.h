@@ -35,6 +35,9 @@ struct RequiredCall {
 struct EndingRule {
   std::vector<RequiredCall> calls{};
   Time limit{};  // for all of them together
+  /// A simulated call that is in a loop takes too many steps to get that long. It gets so many
+  /// tries, as it would in real time.
+  std::int64_t tries_of_a_loop = 0;
   bool follows_node_fault = false;
   std::optional<Gap> excuse{};  // what the store is spared
 };

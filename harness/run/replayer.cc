@@ -24,6 +24,9 @@ constexpr Time kTurnPollInterval = std::chrono::microseconds(50);
 constexpr Time kLateInterval = std::chrono::milliseconds(2);
 // A call that is slowed down at each step or message has about so many, at most.
 constexpr std::uint32_t kStepsOfACall = 16;
+// A simulated call that times out after so many steps is in a loop. Each later call might take as
+// many, so the run goes on with its ending.
+constexpr std::uint64_t kStepsOfASpin = 2000;
 constexpr Time kInjectionLimit = std::chrono::minutes(3);
 
 bool takes_commit_place(const ScriptEntry& entry) {
@@ -99,6 +102,8 @@ void Replayer::prepare() {
   moved_at_ = Time::zero();
   waiting_.clear();
   failure_.reset();
+  held_ = nullptr;
+  has_spun_ = false;
   caught_up_at_.reset();
   const bool is_scripted = !plan_->script.empty();
   calls_planned_ = is_scripted || (threads_ != nullptr && !plan_->calls.empty());
@@ -199,8 +204,10 @@ void Replayer::act(const Act& act) {
   const bool is_call = entry.kind == ScriptEntry::Kind::kCall;
   if (is_call && !client.has_connected && !client.connects) connect(client);
   await(act.begins);
+  if (held_ != nullptr) simulation_->await_hold();
   if (failure_) return;
-  if (is_call && skips_ && skips_(static_cast<std::size_t>(act.entry - script_.data()))) {
+  const auto place = static_cast<std::size_t>(act.entry - script_.data());
+  if (is_call && (has_spun_ || (skips_ && skips_(place)))) {
     done(act.begins);
     return done(act.ends);
   }
@@ -227,10 +234,9 @@ void Replayer::act(const Act& act) {
     calls_.drop(std::move(client.session), runtime.now() + times_.call_deadline);
   } else if (!be_ready(client, entry)) {
     if (!failure_) failure_ = "no session for client " + client.info.label + ": " + open_problem_;
-  } else if (entry.has_operations()) {
-    make_call(client, act);
   } else {
-    make_other_call(client, act);
+    aim(act);
+    entry.has_operations() ? make_call(client, act) : make_other_call(client, act);
   }
   if (steering_ != nullptr) steering_->after_call(client.info.label, entry.delays);
 }
@@ -312,7 +318,11 @@ void Replayer::make_other_call(Client& client, const Act& act) {
   if (is_possible && is_sound) {
     if (entry.verb == Verb::kInvoke) hold_back(client, act);
     if (entry.verb == Verb::kMaintain || entry.verb == Verb::kInvoke) plan_call(entry);
+    const std::uint64_t steps_before = simulation_ == nullptr ? 0 : simulation_->work().steps;
     const Result<Reply> reply = perform_other(client, act, made);
+    has_spun_ = has_spun_ || (reply.has_error() && reply.error().code == ErrorCode::kDeadline &&
+                              simulation_ != nullptr && !has_older_simulation(*plan_) &&
+                              simulation_->work().steps - steps_before >= kStepsOfASpin);
     if (reply.has_value() && reply->invoked != nullptr && !reply->invoked->is_unknown())
       calls_.note_progress();
     if (reply.has_error() && faults_ != nullptr &&
@@ -372,9 +382,21 @@ void Replayer::hold_back(Client& client, const Act& act) {
   pause_for(act.entry->delays.hold_us, *client.runtime);
 }
 
+void Replayer::aim(const Act& act) {
+  if (simulation_ == nullptr || plan_->script.empty()) return;
+  const ScriptEntry& entry = *act.entry;
+  if (!entry.hold && has_older_simulation(*plan_)) return;
+  if (entry.hold) held_ = &act;
+  simulation_->aim(&entry, places_[act.begins].is_firm);
+}
+
 void Replayer::plan_call(const ScriptEntry& entry) {
   if (!calls_planned_) return;
-  const PlannedCall planned = planned_call_of(entry);
+  PlannedCall planned = planned_call_of(entry);
+  if (entry.hold && !entry.faults.empty() &&
+      simulation_->storage_faults().contains(entry.faults.front().kind)) {
+    planned.faults.clear();  // it strikes at the hold
+  }
   if (threads_ != nullptr) threads_->plan_call(planned);
   if (faults_ != nullptr) faults_->plan_call(planned);
 }
@@ -383,7 +405,8 @@ void Replayer::plan_call(const ScriptEntry& entry) {
 void Replayer::finish(const Act& act) {
   if (!orders_returns_) {
     const Client& client = clients_[act.client];
-    if (simulation_ != nullptr) simulation_->between_calls();
+    if (simulation_ != nullptr) simulation_->aim(nullptr, false);
+    if (simulation_ != nullptr && held_ == nullptr) simulation_->between_calls();
     const Time pause = draw_listed_pause(scheduler_.choices_of(client.index));
     if (pause > Time::zero()) client.runtime->sleep_until(client.runtime->now() + pause);
   }
@@ -420,6 +443,10 @@ void Replayer::await(std::size_t place) {
 }
 
 void Replayer::wake_whose_turn_came() {
+  if (held_ != nullptr && cursor_ >= held_->ends) {
+    held_ = nullptr;
+    simulation_->end_hold();
+  }
   for (const Waiting& one : waiting_) {
     if (one.place <= cursor_) scheduler_.wake(one.fiber);
   }

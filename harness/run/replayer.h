@@ -114,6 +114,7 @@ class Replayer {
   void inject(Client& client, const Act& act);
   [[nodiscard]] ClientCall call_of(const Act& act);
   void hold_back(Client& client, const Act& act);
+  void aim(const Act& act);
   void plan_call(const ScriptEntry& entry);
   void finish(const Act& act);
   void keep_time(const Act& act, Runtime& runtime);
@@ -144,6 +145,8 @@ class Replayer {
   CallScript script_{};  // with all spans
   FaultInjector* faults_ = nullptr;
   Steering* steering_ = nullptr;
+  const Act* held_ = nullptr;  // the call with a hold, until the calls in its span have returned
+  bool has_spun_ = false;
   bool calls_planned_ = false;
   bool orders_returns_ = false;  // otherwise the plan's choices do
   Time patience_{};              // with a turn: the step limit, and what delays may add

@@ -271,6 +271,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
         lacks_for_death_in_call(powers_of(user_backend_), recorded_.declared);
     if (!lacks.empty()) note_gap(result.coverage.left_out, Gap::kDyingClients, {}, lacks);
   }
+  if (simulation_ != nullptr) add_simulated_work(plan, simulation_->work(), result.coverage);
   if (had_faults_ && faults_->long_fault() != nullptr) {
     result.long_faults = faults_->long_fault()->tally();
     result.faults[static_cast<std::size_t>(FaultKind::kIoError)].hit -=
@@ -366,9 +367,17 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
                       "the script has a burst, which needs a table whose calls overlap on real "
                       "threads (docs/reference/tables.md#contention)"};
   }
+  if (simulation_ == nullptr && has_hold(plan.script)) {
+    return RunFailure{Kind::kBackend,
+                      "the script has a hold, which needs a simulation "
+                      "(docs/reference/simulation.md#small-programs)"};
+  }
   info_.network_seed = static_cast<std::uint32_t>(split_mix(plan.seed));
   prepare_faults(plan, recorded);
-  if (simulation_ != nullptr) simulation_->prepare(plan.seed);
+  if (simulation_ != nullptr) {
+    simulation_->prepare(plan.seed);
+    simulation_->follow_rules(plan.choices ? plan.simulation_rules : kSimulationRules);
+  }
   try {
     const Result<void> ready = reset();
     if (guide != nullptr) guide->run_begins(info_.id);

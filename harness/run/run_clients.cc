@@ -1,11 +1,8 @@
 // The part of a run in which clients make calls and faults are injected.
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "checker/error_facts.h"
-#include "checker/explain/call_text.h"
 #include "checker/judge/failure_cause.h"
 #include "checker/judge/maelstrom/workload.h"
 #include "checker/model/call_errors.h"
@@ -108,20 +105,16 @@ void Runner::Parts::require_recovery(const Plan& plan) {
   if (model::first_unexplained(history) != nullptr ||
       model::first_broken_call(history, model::contract_of(offer_in(history), history.declared)))
     return;
-  const std::optional<ApiCall> call = call_that_keeps_failing(ending, *api_, simulation_, [this] {
+  std::optional<std::string> failure = call_that_keeps_failing(ending, *api_, simulation_, [this] {
     ++resets_;
     return !process_is_interrupted;
   });
   // A store that takes no write either is left to await_recovery.
-  if (!call || (on_threads_ && ending.follows_node_fault &&
-                probe_table(*api_, history.clients.size()).has_error()))
+  if (!failure || (on_threads_ && ending.follows_node_fault &&
+                   probe_table(*api_, history.clients.size()).has_error()))
     return;
-  recorder_.record_failure(
-      std::string(to_string(StoreFailure::Kind::kRecovery)),
-      fmt::format("{:g} s after the last fault has ended, {}{}{}",
-                  std::chrono::duration<double>(ending.limit).count(),
-                  invocation_text(call->invocation),
-                  offer_.connects ? " of " + client_label(call->client) : "", outcome_text(*call)));
+  recorder_.record_failure(std::string(to_string(StoreFailure::Kind::kRecovery)),
+                           *std::move(failure));
 }
 
 std::optional<std::string> Runner::Parts::drive_api(const Plan& plan) {

@@ -1,10 +1,13 @@
 #include "harness/run/settled_reads.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <set>
 #include <utility>
 #include <vector>
 
+#include "checker/explain/call_text.h"
 #include "checker/judge/model_report.h"
 #include "checker/model/contract.h"
 #include "harness/run/retries.h"
@@ -196,18 +199,32 @@ Result<void> make_settled_reads(std::span<const ScriptEntry> entries, OffersApi&
   return {};
 }
 
-std::optional<ApiCall> call_that_keeps_failing(const EndingRule& ending, OffersApi& api,
-                                               Simulated* simulation,
-                                               const std::function<bool()>& goes_on) {
+std::optional<std::string> call_that_keeps_failing(const EndingRule& ending, OffersApi& api,
+                                                   Simulated* simulation,
+                                                   const std::function<bool()>& goes_on) {
+  constexpr std::uint64_t kStepsOfALoop = 15'000;
+  const auto steps = [simulation] { return simulation == nullptr ? 0 : simulation->work().steps; };
   ClockOfTries clock(simulation);
   RetryPauses retries(clock, ending.limit, ending.limit / kTriesInALimit);
   for (const RequiredCall& required : ending.calls) {
+    const std::uint64_t steps_before = steps();
+    std::int64_t hangs = 0;
     // One try may hang for the whole limit, and only one that begins after it is the last.
     for (bool is_last = false; goes_on(); is_last = !retries.pause()) {
-      Result<std::optional<ApiCall>> failure = failure_of(required, api);
+      const Result<std::optional<ApiCall>> failure = failure_of(required, api);
       if (failure.has_error()) return std::nullopt;  // whoever owns the adapter reports its end
       if (!*failure) break;
-      if (is_last) return *std::move(failure);
+      const ApiCall& call = **failure;
+      const bool loops = call.end == 0 && ++hangs >= ending.tries_of_a_loop &&
+                         steps() - steps_before > kStepsOfALoop;
+      if (!is_last && !loops) continue;
+      const std::string when =
+          loops ? fmt::format("in {} tries", hangs)
+                : fmt::format("{:g} s", std::chrono::duration<double>(ending.limit).count());
+      const bool connects = TableOffer(api.api_offer_of_run()).connects;
+      return fmt::format("{} after the last fault has ended, {}{}{}", when,
+                         invocation_text(call.invocation),
+                         connects ? " of " + client_label(call.client) : "", outcome_text(call));
     }
   }
   return std::nullopt;

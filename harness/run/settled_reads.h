@@ -3,6 +3,7 @@
 #include <functional>
 #include <optional>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "harness/run/agreement.h"
@@ -28,10 +29,10 @@ namespace causalcheck {
                                               Simulated* simulation);
 
 /// Makes the calls of `ending` on new connections, until they work or its limit is reached. Returns
-/// one that never worked, with its last error. No history records them.
-[[nodiscard]] std::optional<ApiCall> call_that_keeps_failing(const EndingRule& ending,
-                                                             OffersApi& api, Simulated* simulation,
-                                                             const std::function<bool()>& goes_on);
+/// a sentence on one that never worked. No history records them.
+[[nodiscard]] std::optional<std::string> call_that_keeps_failing(
+    const EndingRule& ending, OffersApi& api, Simulated* simulation,
+    const std::function<bool()>& goes_on);
 
 /// One write of whatever the table has, on a new connection of one of the first `clients`. No
 /// history records it. Errors: that of the first client's write.

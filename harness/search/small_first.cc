@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "harness/campaign/evidence.h"
 #include "harness/search/search.h"
 #include "harness/support/text/words.h"
 
@@ -92,6 +93,7 @@ void take_over(CampaignResult early, CampaignResult& result) {
 }  // namespace
 
 std::string SmallFirst::text() const {
+  if (is_in_summary) return {};
   std::string line = fmt::format("  small first          {} of small programs",
                                  counted(interleavings, "interleaving"));
   if (!problem.empty()) line += " (given up at " + problem + ")";
@@ -104,6 +106,15 @@ OpenedCampaign run_small_first(const CampaignOptions& options, bool simulated) {
   OpenedCampaign opened;
   const bool has_stopped = options.earlier != nullptr && !options.earlier->found.empty() &&
                            options.on_violation == OnViolation::kStop;
+  if (options.small_programs) {
+    opened.campaign = run_campaign(options);
+    opened.first.is_in_summary = true;
+    opened.first.programs = opened.first.interleavings =
+        attempts_at({Aim::Goal::kSmallProgram}, opened.campaign.summary);
+    opened.first.broke =
+        std::ranges::any_of(opened.campaign.found, &is_small_program, &FoundViolation::seed);
+    return opened;
+  }
   if (has_stopped) return {run_campaign(options)};
   CampaignResult early =
       run_small_programs(first_moments(options, simulated), simulated, opened.first);

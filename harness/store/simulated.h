@@ -12,6 +12,7 @@ namespace causalcheck {
 class DeterministicScheduler;
 class FaultInjector;
 class FaultSet;
+struct ScriptEntry;
 
 /// The target of a fault of a storage call ends with this.
 inline constexpr const char* kStorageTarget = "storage";
@@ -37,6 +38,14 @@ struct SimulatedStep {
   std::string where{};  // file and line
 };
 
+/// What a simulated run has cost, and how far it has taken the call with a ScriptHold. A *point* is
+/// before or after one of that call's first gates, and each mask has a bit for each point.
+struct SimulatedWork {
+  std::uint64_t steps = 0;
+  std::uint64_t points_seen = 0;
+  std::uint64_t points_held = 0;
+};
+
 /// Optional power: a backend in another process that runs in lock step with the deterministic
 /// scheduler (docs/spec/lock-step-protocol.md).
 class Simulated {
@@ -45,12 +54,25 @@ class Simulated {
 
   /// Before the reset of each run: the seed of the program's random numbers.
   virtual void prepare(std::uint64_t seed) = 0;
+  /// Likewise: Plan::simulation_rules, as the run follows them.
+  virtual void follow_rules(std::uint32_t /*version*/) {}
   /// After the reset, once the scheduler has begun. `faults` may be null. Both outlive `detach`.
   virtual void attach(DeterministicScheduler& scheduler, FaultInjector* faults) = 0;
   /// When all fibers have ended.
   virtual void detach() = 0;
   /// In a client's fiber, between two of its calls: it may wait here for a timer of the program.
   virtual void between_calls() = 0;
+  /// In a client's fiber, right before the call of `entry`, which outlives the run: its faults are
+  /// aimed at the storage calls that it makes, and it stops at its hold. Null after the call.
+  /// A call that overlaps nothing in its script needs fewer steps.
+  virtual void aim(const ScriptEntry* /*entry*/, bool /*overlaps_nothing*/) {}
+  /// In another fiber: returns once that call has stopped there, or has ended.
+  virtual void await_hold() {}
+  /// Lets it go on. It does so by itself if the others wait for it.
+  virtual void end_hold() {}
+  /// Of the last run.
+  [[nodiscard]] virtual SimulatedWork work() const { return {}; }
+
   /// After `detach`, before a call is tried again: the program's timers and background work go on
   /// for `time`. The steps of a try between two such waits are dropped, unless this one `is_first`.
   virtual void wait_between_tries(Time /*time*/, bool /*is_first*/) {}

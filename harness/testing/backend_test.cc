@@ -291,6 +291,7 @@ Attempt<void> fit_to_backend(const BackendTestOptions& options, const TestVariab
   if (!faults) return faults.error();
   campaign.plan.faults = *std::move(faults);
   if (names_all_faults(words)) campaign.forbidden_faults = forbidden_faults(powers_of(**first));
+  campaign.small_programs = is_simulated_table(powers_of(**first));
   const bool is_in_turns = campaign.plan.environment.contains(kThreadsVariable) &&
                            powers_of(**first).simulation != nullptr;
   if (options.execution && options.execution != (*first)->declare().execution && !is_in_turns) {

@@ -69,7 +69,7 @@ export interface Contract {
   failover_ms?: number;
   /** `nodes` answer each other's messages for ever on purpose, as in a token ring. */
   endless_messages?: boolean;
-  keys?: 'number' | ('plain' | 'prefixes' | 'numeric' | 'reserved' | 'case' | 'separators' | 'symbols' | 'unicode' | 'long' | 'empty' | 'binary')[];
+  keys?: 'number' | ('plain' | 'prefixes' | 'numeric' | 'reserved' | 'case' | 'separators' | 'paths' | 'symbols' | 'unicode' | 'long' | 'empty' | 'binary')[];
   values?: 'text' | 'json' | 'bytes' | 'number';
   stores_null?: boolean;
   sorted?: boolean;

@@ -3,8 +3,9 @@
 const {createHash} = require('node:crypto');
 const {Readable} = require('node:stream');
 const library = require('./causalcheck.js');
+const {plainRequest, wholeResponse} = require('./simulation-fetch.js');
 const {Addresses, parsed, operationOf, unimplemented, invalid, hasWrongDigest} = require('./simulation-requests.js');
-const {throughGates, callSite, shown, warn, drawn, faults} = require('./simulation-steps.js');
+const {throughGates, callSite, shown, warn, drawn, hasOlderRules, faults} = require('./simulation-steps.js');
 const {trueTime} = require('./simulation-world.js');
 
 /** @typedef {import('./simulation').S3Response} Response */
@@ -521,11 +522,15 @@ class SimulatedS3 {
   fetch = async (/** @type {any} */ input, /** @type {any} */ init) => {
     const {Request, Response, ReadableStream} = /** @type {any} */ (globalThis);
     const where = callSite();
-    const request = input instanceof Request && !init ? input : new Request(input, init);
-    const body = request.body ? Buffer.from(await request.arrayBuffer()) : undefined;
-    const sent = {method: request.method, url: request.url, headers: Object.fromEntries(request.headers), body};
+    let sent = hasOlderRules() ? undefined : plainRequest(input, init);
+    if (!sent) {
+      const request = input instanceof Request && !init ? input : new Request(input, init);
+      const body = request.body ? Buffer.from(await request.arrayBuffer()) : undefined;
+      sent = {method: request.method, url: request.url, headers: Object.fromEntries(request.headers), body, signal: init?.signal ?? request.signal};
+    }
     const error = (/** @type {string} */ fault) => new TypeError('fetch failed', {cause: socketError(fault)});
-    const response = await abortable(() => this.#send(parsed(sent), where, error), init?.signal ?? request.signal);
+    const request = sent, response = await abortable(() => this.#send(parsed(request), where, error), sent.signal);
+    if (!response.isCut && !hasOlderRules()) return wholeResponse(response);
     if (response.body.length === 0 && response.isCut) throw error('truncate');
     if (!response.isCut) return new Response(response.body.length === 0 ? null : response.body, response);
     const parts = bodyOf(response, () => new TypeError('terminated', {cause: socketError('truncate')}));

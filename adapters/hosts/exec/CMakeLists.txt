@@ -16,6 +16,7 @@ causalcheck_add_adapter(
     exec_requests.cc exec_requests.h
     exec_server.cc exec_server.h
     exec_session.cc exec_session.h
+    lock_step/aimed_calls.cc lock_step/aimed_calls.h
     lock_step/gatekeeper.cc lock_step/gatekeeper.h
     lock_step/lock_step_backend.cc lock_step/lock_step_backend.h
     lock_step/step_protocol.cc lock_step/step_protocol.h

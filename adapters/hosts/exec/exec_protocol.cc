@@ -226,7 +226,10 @@ ExecHello hello_in_line(const JsonNode& line) {
                   Datum::of_boolean(hello.process_per_client ||
                                     line["api"].parsed().value("connects", json()) == true));
     // In lock step the harness decides each switch between threads.
-    if (hello.lock_step != nullptr) hello.api = hello.api.with("bursts", {});
+    if (hello.lock_step != nullptr) {
+      hello.api = hello.api.with("bursts", {})
+                      .with("storage_calls", Datum::of_boolean(!hello.lock_step->faults.empty()));
+    }
     // From a library `owned` may be a guess. In any other program the user has written it.
     if (hello.served_by.language.empty() && hello.api["disposable"].is_null()) {
       hello.api = hello.api.with("disposable", hello.api["owned"]);

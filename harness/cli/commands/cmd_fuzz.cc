@@ -300,6 +300,7 @@ Result<Tested> use_backend(const FuzzArguments& a,
     if (a.strategy.empty()) options.plan.strategy = default_strategy(execution);
     if (a.strategy == "plain") options.subject_flags = " --strategy plain";
     tested.small_first = begins_small(a, options);
+    options.small_programs = a.small_first != "no" && is_simulated_table(powers_of(**first));
   }
   options.make_backend = first_then(*std::move(first), make);
   options.tries_again = !a.every_interleaving && options.confirm_time.count() > 0;

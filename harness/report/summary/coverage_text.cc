@@ -127,7 +127,7 @@ void add_untested_workload(const CampaignSummary& summary, std::vector<Untested>
   add_undecided(coverage, all);
   if (has_few_runs(summary) && summary.broke == 0) {
     all.push_back({"few-runs", fmt::format("the usual minimum of {} runs: this budget made {}",
-                                           kRunsOfATableMin, summary.runs)});
+                                           kRunsOfATableMin, usual_runs(summary))});
   }
   std::vector<std::string> missed;
   for (const auto& [name, tally] : summary.asked_faults())

@@ -6,6 +6,7 @@
 #include <chrono>
 
 #include "harness/campaign/campaign.h"
+#include "harness/campaign/evidence.h"
 #include "harness/campaign/gaps.h"
 #include "harness/campaign/levels/level_ladder.h"
 #include "harness/report/summary/coverage_text.h"
@@ -131,6 +132,14 @@ std::string timeout_text(Time time) {
   return ms % 1000 == 0 ? fmt::format("{}s", ms / 1000) : fmt::format("{}ms", ms);
 }
 
+std::string small_programs_line(const CampaignSummary& summary) {
+  const std::uint64_t programs = attempts_at({Aim::Goal::kSmallProgram}, summary);
+  if (programs == 0) return {};
+  return fmt::format("  {:<20} {}, which held calls at {} of the {} that they reached\n",
+                     "small programs", grouped(programs), points_in(summary.coverage.points_held),
+                     counted(points_in(summary.coverage.points_seen), "point"));
+}
+
 }  // namespace
 
 std::vector<Untested> not_tested(const CampaignSummary& summary) {
@@ -200,7 +209,8 @@ std::string checked_lines(const CampaignSummary& summary) {
     if (tally.hit > 0) hit.push_back(name);
   }
   return fmt::format("  {:<20} {}\n  {:<20} {}\n", "checked", listed(checked), "faults",
-                     hit.empty() ? "none" : fmt::format("{}", fmt::join(hit, ", ")));
+                     hit.empty() ? "none" : fmt::format("{}", fmt::join(hit, ", "))) +
+         small_programs_line(summary);
 }
 
 std::string level_lines(const CampaignSummary& summary) {

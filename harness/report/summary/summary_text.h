@@ -23,7 +23,8 @@ struct Untested {
 /// The same as indented lines, each beginning with "not tested".
 [[nodiscard]] std::string not_tested_lines(const CampaignSummary& summary);
 
-/// Two indented lines: the guarantees that could have broken and held, and the faults that hit.
+/// Indented lines: the guarantees that could have broken and held, the faults that hit, and what
+/// small programs have tried.
 [[nodiscard]] std::string checked_lines(const CampaignSummary& summary);
 
 /// The strongest consistency level that no run broke, and the next one. Empty if a claim broke.

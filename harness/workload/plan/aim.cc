@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "harness/workload/plan/split_mix.h"
+
 namespace causalcheck {
 namespace {
 
@@ -13,20 +15,30 @@ constexpr std::array kGoalNames{"map",        "counters",     "namespaces", "que
                                 "operations", "faults",       "one-fault",  "options", "races",
                                 "chains",     "transactions", "cascade"};
 static_assert(kGoalNames.size() == static_cast<std::size_t>(Aim::Goal::kCascade) + 1);
+// The goals are followed by the faults. This is the last number whose seeds are all below 2^53.
+constexpr std::uint64_t kNumberOfSmallPrograms = 70;
 
 }  // namespace
 
 std::string Aim::name() const {
   if (goal == Goal::kOneFault) return std::string(to_string(fault));
+  if (goal == Goal::kSmallProgram) return "small-programs";
   return kGoalNames[static_cast<std::size_t>(goal)];
 }
 
 std::uint64_t aimed_seed(const Aim& aim, std::uint64_t base) {
-  const std::uint64_t number = aim.goal == Aim::Goal::kOneFault
-                                   ? kGoalNames.size() + static_cast<std::uint64_t>(aim.fault)
-                                   : static_cast<std::uint64_t>(aim.goal);
+  const std::uint64_t number =
+      aim.goal == Aim::Goal::kOneFault ? kGoalNames.size() + static_cast<std::uint64_t>(aim.fault)
+      : aim.goal == Aim::Goal::kSmallProgram ? kNumberOfSmallPrograms
+                                             : static_cast<std::uint64_t>(aim.goal);
   const std::uint64_t block = number * kAttemptsOfAnAim + aim.attempt % kAttemptsOfAnAim;
   return kFirstAimedSeed + block * kBasesOfAnAim + base % kBasesOfAnAim;
+}
+
+std::uint64_t small_program_seed(std::uint64_t number, std::uint64_t base) {
+  const auto attempt = static_cast<std::uint32_t>(number % kAttemptsOfAnAim);
+  return aimed_seed({Aim::Goal::kSmallProgram, {}, attempt},
+                    split_mix(base) % kBasesOfAnAim + number / kAttemptsOfAnAim);
 }
 
 std::optional<Aim> aim_of(std::uint64_t seed) {
@@ -35,6 +47,7 @@ std::optional<Aim> aim_of(std::uint64_t seed) {
   const std::uint64_t number = block / kAttemptsOfAnAim;
   const auto attempt = static_cast<std::uint32_t>(block % kAttemptsOfAnAim);
   if (number < kGoalNames.size()) return Aim{static_cast<Aim::Goal>(number), {}, attempt};
+  if (number == kNumberOfSmallPrograms) return Aim{Aim::Goal::kSmallProgram, {}, attempt};
   if (number >= kGoalNames.size() + kFaultKindCount) return std::nullopt;
   return Aim{Aim::Goal::kOneFault, static_cast<FaultKind>(number - kGoalNames.size()), attempt};
 }
@@ -60,6 +73,7 @@ void aim_plan(const PlanOptions& options, const Aim& aim, Plan& plan) {
   constexpr std::uint32_t kClientFaultPermille = 200;
   FaultSet armed;
   if (aim.goal == Aim::Goal::kFaults) armed = faults_of_one_run(options);
+  if (aim.goal == Aim::Goal::kSmallProgram) armed = faults_of(options.faults);
   if (aim.goal == Aim::Goal::kOneFault) {
     armed = faults_of(options.faults) &
             (aim.is_at_client_faults() ? kFaultsOfClients : FaultSet{aim.fault});

@@ -32,6 +32,7 @@ struct Aim {
     kChains,
     kTransactions,
     kCascade,
+    kSmallProgram,  // of a simulated table; a campaign makes many
   };
   Goal goal = Goal::kMap;
   FaultKind fault = FaultKind::kDelay;  // of kOneFault
@@ -55,6 +56,12 @@ struct Aim {
 [[nodiscard]] std::uint64_t aimed_seed(const Aim& aim, std::uint64_t base);
 /// None for an ordinary seed.
 [[nodiscard]] std::optional<Aim> aim_of(std::uint64_t seed);
+[[nodiscard]] inline bool is_small_program(std::uint64_t seed) {
+  const std::optional<Aim> aim = aim_of(seed);
+  return aim && aim->goal == Aim::Goal::kSmallProgram;
+}
+/// The seed of the small program `number` of a campaign that begins with the seed `base`.
+[[nodiscard]] std::uint64_t small_program_seed(std::uint64_t number, std::uint64_t base);
 
 /// Whether `kind` comes only as a long fault. Ordinary seeds take those in turn.
 [[nodiscard]] bool is_left_to_long_faults(const PlanOptions& options, FaultKind kind);

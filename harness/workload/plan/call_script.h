@@ -30,6 +30,19 @@ struct ScriptFault {
   bool operator==(const ScriptFault&) const = default;
 };
 
+/// The point at which a call of a simulation stops while the calls inside its span are made. The
+/// faults of the call strike there. A *gate* is a storage call, or a lock or file call of a thread.
+struct ScriptHold {
+  /// Which later storage calls of the call meet its fault too.
+  enum class Repeats : std::uint8_t { kNo, kRetries, kAll };
+  std::uint32_t gate = 0;      // of the call, from 0
+  bool counts_writes = false;  // other gates do not count
+  bool is_after = false;       // the storage call has taken effect
+  bool stops_clock = false;    // from the start of the call until another one writes
+  Repeats repeats = Repeats::kNo;
+  bool operator==(const ScriptHold&) const = default;
+};
+
 /// Nodes of a simulated network, a bit for each.
 using NodeMask = std::uint32_t;
 inline constexpr std::uint32_t kNodesMax = 16;
@@ -128,6 +141,7 @@ struct ScriptEntry {
   /// Neighbours that have this are a burst: each client goes through its own entries in a tight
   /// loop, and makes this one in so many rounds.
   std::uint32_t burst = 0;
+  std::optional<ScriptHold> hold{};
 
   [[nodiscard]] bool is_call() const { return kind == Kind::kCall || kind == Kind::kFinalRead; }
   [[nodiscard]] bool is(Verb which) const { return kind == Kind::kCall && verb == which; }

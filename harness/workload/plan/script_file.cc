@@ -62,6 +62,28 @@ ScriptFault read_fault(JsonMembers<>& in) {
   return fault;
 }
 
+/// By ScriptHold::Repeats.
+std::vector<std::string> repeat_names() { return {"no", "retries", "all"}; }
+
+void write_hold(json& out, const ScriptHold& hold) {
+  out[hold.counts_writes ? "write" : "gate"] = hold.gate;
+  if (hold.is_after) out["after"] = true;
+  if (hold.stops_clock) out["stops_clock"] = true;
+  if (hold.repeats != ScriptHold::Repeats::kNo)
+    out["repeats"] = repeat_names()[static_cast<std::size_t>(hold.repeats)];
+}
+
+ScriptHold read_hold(JsonMembers<> in) {
+  ScriptHold hold{.counts_writes = static_cast<bool>(in["write"]),
+                  .is_after = in["after"].flag(),
+                  .stops_clock = in["stops_clock"].flag()};
+  in[hold.counts_writes ? "write" : "gate"].read(hold.gate);
+  if (in["repeats"])
+    hold.repeats = static_cast<ScriptHold::Repeats>(in["repeats"].index_in(repeat_names()));
+  in.expect_no_more();
+  return hold;
+}
+
 /// By NetworkTiming::Trigger.
 constexpr std::array<const char*, 3> kTriggerMembers{"", "or_after_sends", "or_after_receipts"};
 
@@ -221,6 +243,7 @@ void read_scripted_call(JsonMembers<>& in, ScriptEntry& entry) {
   if (entry.verb == Verb::kInvoke && in["awaits"]) {
     entry.awaits = static_cast<ScriptEntry::Await>(in["awaits"].index_in(await_names()));
   }
+  if (entry.verb == Verb::kInvoke && in["hold"]) entry.hold = read_hold(JsonMembers(in["hold"]));
   if (!in["faults"]) return;
   for (const JsonNode& node : in["faults"].list()) {
     JsonMembers fault(node);
@@ -280,6 +303,7 @@ json script_entry_to_json(const ScriptEntry& entry) {
     write_arguments(out, entry);
     for (const ScriptFault& fault : entry.faults) write_fault(out["faults"].emplace_back(), fault);
   }
+  if (entry.hold) write_hold(out["hold"], *entry.hold);
   if (entry.reconnects) out["reconnects"] = true;
   if (entry.is_unanswered) out["unanswered"] = true;
   if (entry.awaits != ScriptEntry::Await::kNo) {

@@ -152,6 +152,9 @@ std::string problem_with_entry(const ScriptEntry& entry, const Plan& plan) {
       (entry.faults.size() != 1 || !stands_alone(entry.faults[0].kind))) {
     return R"(is a fault of a request, which belongs into the "faults" of a call)";
   }
+  if (entry.hold && !entry.faults.empty() && entry.faults.back().request != 0) {
+    return R"(has a "hold", and so can have only one fault, without a "request")";
+  }
   std::uint32_t requests = 0;
   for (const ScriptFault& fault : entry.faults) {
     if (fault.how > kHowMax) return fmt::format(R"(needs a "how" of at most {})", kHowMax);
@@ -228,6 +231,10 @@ FaultSet faults_in(const CallScript& script) {
     if (entry.change.fault) kinds.insert(*entry.change.fault);
   }
   return kinds;
+}
+
+bool has_hold(const CallScript& script) {
+  return std::ranges::any_of(script, [](const ScriptEntry& one) { return one.hold.has_value(); });
 }
 
 std::size_t settle_in(const CallScript& script) {
@@ -385,6 +392,7 @@ Attempt<void> validate_script(const Plan& plan) {
         i > settle && entry.is(Verb::kInvoke) &&
         entry.invocation.verb ==
             (plan.script[settle].timing.wait_ms ? ApiVerb::kOperation : ApiVerb::kWait);
+    if (entry.hold && i >= settle) problem = R"(has a "hold", which cannot follow settle)";
     if (i > settle && !can_be_repeated(entry) && !is_of_ending &&
         !(follows_damage(plan.script, settle) && is_plain_write(entry))) {
       problem = "follows settle, and is not a plain read";

@@ -31,6 +31,7 @@ struct ScriptSize {
 /// The keys that `script` names, the shorter ones first, so that t2 comes before t10. Never empty.
 [[nodiscard]] std::vector<std::string> keys_of(const CallScript& script);
 [[nodiscard]] FaultSet faults_in(const CallScript& script);
+[[nodiscard]] bool has_hold(const CallScript& script);
 /// The place of ApiVerb::kSettle, or else the size. Only reads and waits follow it, unless a file
 /// has just been damaged.
 [[nodiscard]] std::size_t settle_in(const CallScript& script);

@@ -101,6 +101,7 @@ ApiPlanner::Surveyed& ApiPlanner::surveyed(const Plan& like, const Options& opti
   offer.takes_bursts = offer_.takes_bursts;
   offer.nests_handles = offer_.nests_handles;
   offer.checks_events = offer_.checks_events;
+  offer.has_storage_calls = offer_.has_storage_calls;
   offer.needs_cascades = offer_.needs_cascades;
   if (offer.network)
     offer.json = offer.json.with("network",

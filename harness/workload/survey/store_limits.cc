@@ -151,8 +151,13 @@ class Survey : TrialScript {
         refused.reply.status == ApiReply::Status::kRejected) {
       pools_.rejected_puts.push_back(refused.invocation.arguments);
     }
-    note_gap(pools_.left_out, what, family,
-             refused.start == 0 ? refused.reply.result.text() : failed_call_text(refused));
+    note_limit(what, family,
+               refused.start == 0 ? refused.reply.result.text() : failed_call_text(refused));
+  }
+
+  // What a store does to a slash is a gap of `separators` already.
+  void note_limit(Gap what, const std::string& family, const std::string& detail) {
+    note_gap(pools_.left_out, family == "paths" ? Gap::kPathKeys : what, family, detail);
   }
 
   bool new_store_takes(const Invocation& method, const Datum& arguments) {
@@ -240,9 +245,12 @@ class Survey : TrialScript {
     }
     if (differs.empty() && has_lagged && folds_after_lag(family))
       differs = "some of them are one key";
+    if (family.name == "paths" &&
+        pools_.left_out.contains(gap_text(Gap::kFoldedKeys, "separators")))
+      differs = "the store may rewrite a slash; list paths in the contract's keys if it does not";
     if (differs.empty()) return;
     family.keys.clear();
-    note_gap(pools_.left_out, Gap::kFoldedKeys, family.name, differs);
+    note_limit(Gap::kFoldedKeys, family.name, differs);
   }
 
   // A stale read says nothing about keys. Only the value of another key shows that they are folded.

@@ -23,6 +23,7 @@
 #include "harness/workload/table/method_draws.h"
 #include "harness/workload/table/network/network_draws.h"
 #include "harness/workload/table/network/node_draws.h"
+#include "harness/workload/table/small_draws.h"
 #include "harness/workload/table/tour_draws.h"
 #include "harness/workload/table/watch_draws.h"
 
@@ -62,6 +63,8 @@ class ApiScriptMaker {
     const std::optional<MaelstromWorkload> workload = maelstrom_workload(menu_.offer);
     if (workload && workload->has_requests()) {
       draw_requests(*workload, menu_.offer.network->nodes, options_.events, plan_);
+    } else if (wanted == KindOfRun::kSmallProgram && !has_nodes()) {
+      make_small_run();
     } else if (aim_ && !can(KindOfRun::kSet)) {
       make_aimed_run(*aim_);
     }
@@ -120,7 +123,9 @@ class ApiScriptMaker {
       case kChains:
         return make_chain_run();
       case kEffects:
-        return make_effect_run();
+        return make_effect_run(add_effect_probes);
+      case kAbsence:
+        return make_effect_run(add_overwrites);
       case kSet:
         return make_set_run();
       default:
@@ -218,10 +223,61 @@ class ApiScriptMaker {
       layout_.length *= 3;  // not every call is a write
       return;
     }
+    const bool writes_all = aim.goal == kOneFault && aim.attempt > 0;
+    if (writes_all) use_counters_or_texts(menu_.pools.puts_counters && aim.attempt % 2 == 0);
     choose_methods([](ApiVerb verb) { return verb == ApiVerb::kPut; });
     calls_.add_calls();
+    if (writes_all) add_each_write();
     read_all_keys();
     add_final_reads();
+  }
+
+  void use_counters_or_texts(bool may_count) {
+    if (may_count && menu_has(menu_, ApiVerb::kIncrement)) return arguments_.use_counters();
+    if (menu_.contract.takes_texts()) arguments_.use_texts();
+  }
+
+  // A write is checked only if a read follows before the next one.
+  void add_each_write() {
+    for (const Invocation& method : menu_.methods) {
+      const ApiVerbRow& row = row_of(method.verb);
+      if (!row.writes || !row.is_on_map() || !arguments_.suit(method.verb)) continue;
+      arguments_.focus_on(arguments_.key());
+      calls_.add_drawn_call(method, "A");
+      calls_.add_drawn_call(first_way_of(menu_, ApiVerb::kGet), "A");
+      arguments_.focus_on({});
+    }
+  }
+
+  // Verbs with handles, expiry and namespaces are left to the other runs.
+  void make_small_run() {
+    using enum KindOfRun;
+    std::vector<KindOfRun> kinds{kMap, kQueue, kOperations};
+    std::erase_if(kinds, [this](KindOfRun one) { return !can(one); });
+    if (kinds.empty()) return;
+    const KindOfRun kind = draws_.pick(kinds);
+    arguments_.choose_keys(menu_.pools.families.front(),
+                           variety_.keys ? draws_.one_of<4>({1, 2, 2, 3}) : options_.topics);
+    if (kind == kMap) use_counters_or_texts(draws_.one_in(3));
+    methods_.take_turns();
+    choose_methods([&](ApiVerb verb) {
+      if (verb == ApiVerb::kMaintain) return true;
+      if (kind == kQueue) return verb == ApiVerb::kEnqueue || verb == ApiVerb::kDequeue;
+      if (kind == kOperations) return verb == ApiVerb::kOperation;
+      return row_of(verb).is_on_map() && !needs_clock(verb) && arguments_.suit(verb);
+    });
+    add_small_program(parts());
+    if (kind == kQueue) return add_drain();
+    if (kind == kOperations)
+      return calls_.add_drawn_call(first_way_of(menu_, ApiVerb::kOperation), "A");
+    // A client may answer from its cache what a new one cannot find.
+    if (!menu_.offer.connects || draws_.one_in(2)) read_all_keys();
+    if (menu_.offer.connects) {
+      const std::size_t first = plan_.script.size();
+      read_all_keys(client_label(plan_.clients - 1));
+      plan_.script[first].reconnects = true;
+    }
+    if (!menu_.contract.sees_latest()) add_final_reads();
   }
 
   void make_tour(const Aim& aim, bool is_map) {
@@ -233,7 +289,7 @@ class ApiScriptMaker {
       if (aim.goal == kNamespaces) return tour.add_namespaces();
       // Only waits and final reads may decide the writes of a replicated store, but they take long.
       const bool waits = aim.attempt > 0 && !menu_.contract.sees_latest() && menu_.offer.settles;
-      if (waits && aim.attempt % 3 != 0) return make_effect_run();
+      if (waits && aim.attempt % 3 != 0) return make_effect_run(add_effect_probes);
       if (aim.goal == kCounters) {
         tour.add_counters();
       } else {
@@ -275,10 +331,10 @@ class ApiScriptMaker {
     add_final_reads();
   }
 
-  void make_effect_run() {
+  void make_effect_run(decltype(add_effect_probes)& add_calls) {
     is_sequential_ = true;
     arguments_.choose_keys(menu_.pools.families.front(), variety_.keys ? 6 : options_.topics);
-    add_effect_probes(menu_, draws_, arguments_, plan_.script);
+    add_calls(menu_, draws_, arguments_, plan_.script);
     chains().add_final_reads(readers());
   }
 
@@ -287,7 +343,7 @@ class ApiScriptMaker {
     if (!menu_.offer.settles) return;
     const bool may_differ = !menu_.contract.sees_latest() || reads_nodes(menu_, plan_);
     const bool compares = has_nodes() || (may_differ && draws_.one_in(4));
-    const bool is_damaged = faults_.add_corruption();
+    const bool is_damaged = !has_hold(plan_.script) && faults_.add_corruption();
     if (is_damaged || faults_.has_long_faults() || compares) {
       chains().add_final_reads(has_replicas() ? readers() : 1);
     }
@@ -445,14 +501,14 @@ class ApiScriptMaker {
     read_all_keys();
   }
 
-  void read_all_keys() {
+  void read_all_keys(const std::string& client = "A") {
     const std::vector<Datum>& keys = arguments_.keys();
     const std::size_t stride = 1 + keys.size() / kFinalReadsMax;
     for (const Datum& space : layout_.spaces) {
       const bool is_beside_namespaces = space.is_null() && layout_.spaces.size() > 1;
       const std::vector<Datum>& all = is_beside_namespaces ? keys_beside_namespaces() : keys;
       for (std::size_t i = 0; i < all.size(); i += stride) {
-        Invocation& read = calls_.add_call(first_way_of(menu_, ApiVerb::kGet), "A");
+        Invocation& read = calls_.add_call(first_way_of(menu_, ApiVerb::kGet), client);
         read.arguments = Datum::of_list({all[i]});
         read.on = space;
       }

@@ -71,7 +71,10 @@ void CallDraws::add_calls(WatchDraws* watches) {
   faults_.spread_over(layout_.length);
   plan_.script.reserve(end + kRoomForFinalReads);
   for (std::size_t left = 2 * layout_.length; plan_.script.size() < end && left > 0; --left) {
-    if (layout_.overlaps && draws_.one_in(3)) {
+    // A store is new only once in a run, and creates or loads its state then.
+    const bool is_new =
+        plan_.script.empty() || plan_.script.back().invocation.verb == ApiVerb::kReopen;
+    if (layout_.overlaps && (is_new ? !draws_.one_in(4) : draws_.one_in(3))) {
       add_race();
       continue;
     }

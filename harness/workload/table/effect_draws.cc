@@ -1,6 +1,7 @@
 #include "harness/workload/table/effect_draws.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 #include <vector>
 
@@ -13,8 +14,35 @@ class EffectProbes {
       : menu_(menu), draws_(draws), arguments_(arguments), script_(script) {}
 
   void add_all() && {
+    const std::vector<Invocation> chosen = choose([this](ApiVerb verb) { return can_probe(verb); });
+    for (std::size_t i = 0; i < chosen.size(); ++i) add_probe(chosen[i], arguments_.keys()[i]);
+  }
+
+  void add_overwrites() && {
+    // After a range delete, the other verbs would find nothing to delete.
+    const bool deletes_ranges = draws_.one_in(3);
+    std::vector<Invocation> chosen = choose([&](ApiVerb verb) {
+      return can_probe(verb) && verb != ApiVerb::kBegin && verb != ApiVerb::kPutIfAbsent &&
+             verb != ApiVerb::kGetOrPut && row_of(verb).group != ApiGroup::kUpdate &&
+             (deletes_ranges || row_of(verb).reach != ApiReach::kStore);
+    });
+    for (std::size_t i = 0; i < chosen.size(); ++i) {
+      const Datum& key = arguments_.keys()[i];
+      const Datum old = arguments_.value();
+      add(first_way(ApiVerb::kPut, {key, old}));
+      chosen[i].arguments = Datum::of_list(arguments_for(chosen[i].verb, key, old));
+    }
+    for (Invocation& write : chosen) add(std::move(write));
+  }
+
+ private:
+  using Await = ScriptEntry::Await;
+  static constexpr double kTtlMs = 3'600'000;
+
+  /// A method for each key, as long as there are any whose verb `fits`.
+  [[nodiscard]] std::vector<Invocation> choose(const std::function<bool(ApiVerb)>& fits) {
     std::vector<Invocation> methods = menu_.methods;
-    std::erase_if(methods, [this](const Invocation& one) { return !can_probe(one.verb); });
+    std::erase_if(methods, [&fits](const Invocation& one) { return !fits(one.verb); });
     std::vector<Invocation> chosen;
     while (!methods.empty() && chosen.size() < arguments_.keys().size()) {
       const Invocation method = draws_.pick(methods);
@@ -24,12 +52,8 @@ class EffectProbes {
         return one == method || (deletes_range(one) && deletes_range(method));
       });
     }
-    for (std::size_t i = 0; i < chosen.size(); ++i) add_probe(chosen[i], arguments_.keys()[i]);
+    return chosen;
   }
-
- private:
-  using Await = ScriptEntry::Await;
-  static constexpr double kTtlMs = 3'600'000;
 
   [[nodiscard]] static bool deletes_range(const Invocation& method) {
     return row_of(method.verb).reach == ApiReach::kStore;
@@ -152,6 +176,11 @@ class EffectProbes {
 void add_effect_probes(const ApiMenu& menu, ShapeDraws& draws, ArgumentDraws& arguments,
                        CallScript& script) {
   EffectProbes(menu, draws, arguments, script).add_all();
+}
+
+void add_overwrites(const ApiMenu& menu, ShapeDraws& draws, ArgumentDraws& arguments,
+                    CallScript& script) {
+  EffectProbes(menu, draws, arguments, script).add_overwrites();
 }
 
 }  // namespace causalcheck

@@ -15,4 +15,9 @@ namespace causalcheck {
 void add_effect_probes(const ApiMenu& menu, ShapeDraws& draws, ArgumentDraws& arguments,
                        CallScript& script);
 
+/// Puts some keys, and then overwrites or deletes each of them once, by a verb of its own. Both
+/// halves have the same number of calls.
+void add_overwrites(const ApiMenu& menu, ShapeDraws& draws, ArgumentDraws& arguments,
+                    CallScript& script);
+
 }  // namespace causalcheck

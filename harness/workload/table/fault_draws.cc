@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/arguments.h"
@@ -194,6 +195,12 @@ void FaultDraws::finish() {
   if (has_long_faults()) pace();
   await_links_before_transactions(plan_.script);
   plan_.faults = names_of(faults_in(plan_.script) | kinds_of_long_faults(plan_));
+  // Random storage calls meet the armed faults. In the script they would all meet a call's first.
+  if (!menu_.offer.has_storage_calls || aim_of(plan_.seed)) return;
+  for (ScriptEntry& entry : plan_.script)
+    std::erase_if(entry.faults, [](const ScriptFault& one) {
+      return !stands_alone(one.kind) && one.kind != FaultKind::kOffline;
+    });
 }
 
 // A quarter of each fault's calls race with its start, and the rest lasts until the recovery ends.

@@ -99,6 +99,7 @@ constexpr auto kGapRows = std::to_array<GapRow>({
     {Gap::kForbiddenFault, "the-fault-NAME", "the fault {}", "this machine forbids it: {}",
      "the default or the profile has this fault, and the machine forbids it"},
     {Gap::kUnprefixedKeys, "", "keys without a prefix", "they could be keys of others; {}"},
+    {Gap::kPathKeys, "", "keys that are nested paths", "{}"},
     {Gap::kSharedRead, "", "{} of a shared store", "{}"},
     {Gap::kOtherVerbsOfHandle, "", "{}'s other verbs", "only the store itself gets {}"},
     {Gap::kRemovalOfOperations, "", "removal of the data of operations",

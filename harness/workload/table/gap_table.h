@@ -49,6 +49,7 @@ enum class Gap : std::uint8_t {
   kForbiddenFault,
   // The rest are hints: the store does not promise them, or the chosen mode cannot reach them.
   kUnprefixedKeys,
+  kPathKeys,
   kSharedRead,
   kOtherVerbsOfHandle,
   kRemovalOfOperations,

@@ -66,6 +66,8 @@ const std::vector<KeyFamily>& key_families() {
       {"separators",
        {"a", "a:b", "a/b", "a.b", "a!b", "a b", "a-b", "a_b", "a:", ":a", "a/", "a:b:c", "b"},
        true},
+      // No key of any family is a folder of one of these.
+      {"paths", {"x/a", "x/b", "x/y/a", "x/y/b", "x/y/z/a", "x/z/a", "xy/a", "y/x/a", "z"}, true},
       {"symbols",
        {"a*", "a%", "a?", "ab", "a+", "[a]", "a\\b", "a'b", "a\"b", "$&", "a%2Fb", "a,b", "a=b",
         "a#", "~"},

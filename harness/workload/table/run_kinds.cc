@@ -77,6 +77,8 @@ std::array<ScriptShare, 8> script_shares(const ApiMenu& menu, const Plan& plan, 
 KindOfRun kind_of_script(const ApiMenu& menu, const Plan& plan, bool is_calm, ShapeDraws& draws) {
   if (!is_calm && restarts_after_writes(menu, plan.seed) && can_run(KindOfRun::kMap, menu, plan))
     return KindOfRun::kEffects;
+  if (!is_calm && has_absence(menu, plan.seed) && can_run(KindOfRun::kMap, menu, plan))
+    return KindOfRun::kAbsence;
   std::vector<KindOfRun> lots;
   for (const ScriptShare& share : script_shares(menu, plan, is_calm))
     lots.insert(lots.end(), share.applies ? share.weight : 0, share.kind);
@@ -91,6 +93,8 @@ bool can_run(KindOfRun kind, const ApiMenu& menu, const Plan& plan) {
 
 KindOfRun kind_of_run(const PlanOptions& options, const Plan& plan, const StoreTraits& store) {
   if (const std::optional<Aim> aim = aim_of(plan.seed)) {
+    if (aim->goal == Aim::Goal::kSmallProgram && store.table != nullptr)
+      return KindOfRun::kSmallProgram;
     const bool is_cascade =
         aim->goal == Aim::Goal::kCascade || (aim->is_at_client_faults() && store.table == nullptr);
     return is_cascade && store.takes_strings ? KindOfRun::kCascade : KindOfRun::kScript;

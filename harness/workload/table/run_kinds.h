@@ -16,10 +16,11 @@ inline constexpr FaultSet kWithImages{FaultKind::kCrash, FaultKind::kPowerLoss,
 inline constexpr std::uint64_t kSeedsPerLife = 8;
 
 enum class KindOfRun : std::uint8_t {
-  kCrashImages,  // a short script; then the store opens each folder that a fault could have left
-  kIoErrors,     // a short script with an I/O error at every third write
-  kLife,         // one store that is filled, drained and rewritten
-  kBurst,        // clients repeat conflicting calls in tight loops
+  kCrashImages,   // a short script; then the store opens each folder that a fault could have left
+  kIoErrors,      // a short script with an I/O error at every third write
+  kLife,          // one store that is filled, drained and rewritten
+  kBurst,         // clients repeat conflicting calls in tight loops
+  kSmallProgram,  // one call of a simulation is held at a gate
   kCascade,
   kScript,  // of a table's verbs: one of the kinds below
   kMap,
@@ -29,6 +30,7 @@ enum class KindOfRun : std::uint8_t {
   kWatches,
   kChains,
   kEffects,  // writes that have to show although reads may be stale
+  kAbsence,  // keys are overwritten and deleted while a node is away
   kSet,      // each key is put once
 };
 

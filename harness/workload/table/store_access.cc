@@ -71,8 +71,9 @@ StoreAccess StoreAccess::recorded_in(const TableOffer& offer) {
 Datum StoreAccess::recorded() const {
   Datum told = offer.json.with("owned", Datum::of_boolean(is_owned));
   // These change with the library or the protocol, and a saved run has to keep its bytes.
-  for (const char* const name : {"disposable", "apart", "drains", "reads_nodes", "nodes",
-                                 "needs_cascades", "bursts", "nests", "checks_events"}) {
+  for (const char* const name :
+       {"disposable", "apart", "drains", "reads_nodes", "nodes", "needs_cascades", "bursts",
+        "nests", "checks_events", "storage_calls"}) {
     told = told.with(name, {});
   }
   if (is_owned && is_alone) return told;

@@ -1,8 +1,11 @@
 #include "adapters/hosts/exec/lock_step/gatekeeper.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <utility>
 
 #include "checker/history.h"
 #include "harness/workload/plan/guide.h"
@@ -21,6 +24,12 @@ constexpr std::array<std::uint32_t, 4> kPausePermilles{10, 10, 100, 300};
 constexpr std::uint32_t kAwaitsResumptionPermille = 200;
 constexpr Time kLongestTimerPause = std::chrono::minutes(10);
 constexpr Time kShortestMakingWay = std::chrono::microseconds(20);
+// A pause at a hold outlasts leases and grace periods, unless that takes too many timers.
+constexpr Time kShortestPauseAtHold = std::chrono::milliseconds(250);
+constexpr Time kPauseAtHold = std::chrono::hours(1);
+constexpr std::uint64_t kTimersOfAPause = 300;
+// A call that polls without sleeping needs the clock to go on.
+constexpr std::uint32_t kStepsWithoutTime = 100;
 
 }  // namespace
 
@@ -65,6 +74,63 @@ void Gatekeeper::between_calls() {
     return;
   }
   runtime_.sleep_until(timer - offset_ + hello_.step);
+}
+
+void Gatekeeper::aim(const ScriptEntry* entry, bool overlaps_nothing) {
+  const FiberId fiber = scheduler_.current();
+  aimed_.erase(fiber);
+  if (entry == nullptr) {
+    const bool was_missed =
+        hold_.state == Hold::State::kAhead || hold_.state == Hold::State::kAfterEffect;
+    if (was_missed && hold_.fiber == fiber) end_hold();
+    return;
+  }
+  aimed_.try_emplace(fiber, *entry, overlaps_nothing);
+  if (!entry->hold) return;
+  end_hold();
+  hold_ = {.state = Hold::State::kAhead,
+           .fiber = fiber,
+           .steps_without_time = entry->hold->stops_clock ? kStepsWithoutTime : 0};
+}
+
+void Gatekeeper::await_hold() {
+  while (hold_.state == Hold::State::kAhead || hold_.state == Hold::State::kAfterEffect) {
+    hold_.waiting.push_back(scheduler_.current());
+    scheduler_.park("the hold of another call");
+  }
+  if (hold_.state == Hold::State::kPaused) sit_out_pause();
+}
+
+void Gatekeeper::sit_out_pause() {
+  const Time began = now();
+  const std::uint64_t timers_before = timers_fired_;
+  for (Time step = kShortestPauseAtHold;
+       now() - began < kPauseAtHold && timers_fired_ - timers_before < kTimersOfAPause;
+       step = std::min(now() - began, began + kPauseAtHold - now())) {
+    sleep_for(step);
+  }
+  if (hold_.state != Hold::State::kPaused) return;
+  for (Gate& gate : program_.gates()) {
+    if (gate.report.id != hold_.gate) continue;
+    gate.fate->told = fmt::format("sent after a pause of {} s",
+                                  std::chrono::ceil<std::chrono::seconds>(now() - began).count());
+  }
+  enter_hold(Hold::State::kHeld, now() + hello_.max_wait);
+}
+
+void Gatekeeper::end_hold() {
+  hold_.steps_without_time = 0;
+  if (hold_.state != Hold::State::kOver) enter_hold(Hold::State::kOver, now());
+}
+
+// The gate of the hold, and any other of a paused client, stays closed until `until`.
+void Gatekeeper::enter_hold(Hold::State state, Time until) {
+  hold_.state = state;
+  for (Gate& gate : program_.gates()) {
+    if (gate.report.id == hold_.gate || gate.held_until == Time::max()) gate.held_until = until;
+  }
+  for (const FiberId fiber : std::exchange(hold_.waiting, {})) scheduler_.wake(fiber);
+  wake_lanes();
 }
 
 void Gatekeeper::catch_up() {
@@ -159,10 +225,40 @@ void Gatekeeper::take_turn(Lane& lane) {
   open(lane, *ready[runtime_.choose(static_cast<std::uint32_t>(ready.size()))]);
 }
 
+void Gatekeeper::decide_fate(const Lane& lane, Gate& gate) {
+  const auto aimed = lane.request == 0 ? aimed_.end() : aimed_.find(lane.fiber);
+  const AimedCall::AtGate at =
+      aimed == aimed_.end() ? AimedCall::AtGate{} : aimed->second.reach(gate.report, faults_);
+  const bool holds = at.is_hold && hold_.state == Hold::State::kAhead && hold_.fiber == lane.fiber;
+  const bool pauses = holds && at.fault && at.fault->kind == FaultKind::kPause;
+  StorageFate& fate =
+      gate.fate.emplace(pauses ? faults_.pause_at(gate.report)
+                               : faults_.draw(gate.report, lane.request != 0, now(), at.fault));
+  gate.held_until = now() + fate.first_hold;
+  points_.points_seen |= at.points;
+  if (holds || (at.is_hold && at.fault)) points_.points_held |= at.point;
+  if (!holds) return;
+  hold_.gate = gate.report.id;
+  if (pauses) {
+    hold_.paused_client = gate.report.client;
+    return enter_hold(Hold::State::kPaused, Time::max());
+  }
+  const bool is_after = aimed->second.hold()->is_after &&
+                        gate.report.kind != GateReport::Kind::kPlain && !has_no_effect(fate.fault);
+  fate.told +=
+      fmt::format("{}held {} this", fate.told.empty() ? "" : "; ", is_after ? "after" : "before");
+  if (!is_after) return enter_hold(Hold::State::kHeld, now() + hello_.max_wait);
+  hold_.state = Hold::State::kAfterEffect;
+  fate.second_hold = hello_.max_wait;
+}
+
 void Gatekeeper::open(Lane& lane, Gate& gate) {
+  if (hold_.state == Hold::State::kPaused && gate.report.client == hold_.paused_client) {
+    gate.held_until = Time::max();
+    return;
+  }
   if (!gate.fate) {
-    gate.fate = faults_.draw(gate.report, lane.request != 0, now());
-    gate.held_until = now() + gate.fate->first_hold;
+    decide_fate(lane, gate);
     if (gate.held_until > now()) return;
   }
   if (hello_.isolated && gate.report.key) {
@@ -170,10 +266,21 @@ void Gatekeeper::open(Lane& lane, Gate& gate) {
     runtime_.touch(reads ? Touches::reading(*gate.report.key) : Touches::writing(*gate.report.key));
   }
   const std::uint64_t id = gate.report.id;
-  pass_time(std::max(now(), gate.due));  // `gate` may be gone
-  // Where clients share nothing else, nobody can tell when a response arrives.
-  program_.open(id, hello_.isolated, now());
+  const auto aimed = lane.request == 0 ? aimed_.end() : aimed_.find(lane.fiber);
+  const bool is_alone = aimed != aimed_.end() && aimed->second.overlaps_nothing();
+  const bool is_in_gap = hold_.state == Hold::State::kHeld;
+  const bool takes_time = hold_.steps_without_time == 0;
+  if (is_in_gap && gate.report.kind == GateReport::Kind::kWrite) {
+    hold_.steps_without_time = 0;
+  } else if (!takes_time) {
+    --hold_.steps_without_time;
+  }
+  pass_time(takes_time ? std::max(now(), gate.due) : now());  // `gate` may be gone
+  // Nobody can tell when a response arrives if clients share nothing else, or nothing else goes on.
+  program_.open(id, hello_.isolated || (is_alone && program_.gates().size() == 1), now());
   if (lane.request != 0) last_foreground_step_ = now();
+  if (hold_.state == Hold::State::kAfterEffect && id == hold_.gate)
+    enter_hold(Hold::State::kHeld, now() + hello_.max_wait);
   wake_lanes();
 }
 
@@ -183,6 +290,7 @@ void Gatekeeper::pass_time(Time until) {
     if (clock_) wake(*clock_, alarm_ = Time::max());
     scheduler_.advance_to(program_.timer() - offset_);
     program_.fire_timer();
+    ++timers_fired_;
   }
   scheduler_.advance_to(until - offset_);
 }

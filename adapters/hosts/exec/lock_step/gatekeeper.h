@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "adapters/hosts/exec/lock_step/aimed_calls.h"
 #include "adapters/hosts/exec/lock_step/stepper.h"
 #include "harness/run/schedule/scheduler.h"
 
@@ -17,6 +18,9 @@ namespace causalcheck {
 /// request that it works for, as long as the request is open. Any other gate belongs to a
 /// background fiber, of which there is one for each strand. Timers are no choice: they fire when
 /// the clock passes them, and the clock moves as gates open.
+///
+/// A ScriptHold keeps one gate closed while other calls run. Without the fault `pause` it lasts no
+/// longer than a schedule may hold a call back anyway, so it cannot outlast a timeout or a lease.
 class Gatekeeper {
  public:
   /// The scheduler has just begun, and the program was reset.
@@ -34,6 +38,12 @@ class Gatekeeper {
   void await(std::uint64_t request, Time wait);
   /// Sometimes sleeps until the program's next timer has fired, or a paused client has gone on.
   void between_calls();
+  // As Simulated has them.
+  void aim(const ScriptEntry* entry, bool overlaps_nothing);
+  void await_hold();
+  void end_hold();
+  [[nodiscard]] const SimulatedWork& points() const { return points_; }
+
   [[nodiscard]] FiberId fiber() const { return scheduler_.current(); }
   void sleep_for(Time time) { runtime_.sleep_until(scheduler_.now() + time); }
   /// After steps that somebody else has made.
@@ -50,6 +60,17 @@ class Gatekeeper {
     bool is_parked = false;
   };
 
+  /// The ScriptHold of the latest call that has one.
+  struct Hold {
+    enum class State : std::uint8_t { kOver, kAhead, kAfterEffect, kPaused, kHeld };
+    State state = State::kOver;
+    FiberId fiber = 0;  // of the call
+    std::uint64_t gate = 0;
+    std::string paused_client{};
+    std::uint32_t steps_without_time = 0;  // that are left
+    std::vector<FiberId> waiting{};
+  };
+
   [[nodiscard]] Time now() const { return scheduler_.now() + offset_; }
   [[nodiscard]] Lane& lane_of(const Gate& gate);
   [[nodiscard]] std::vector<Gate*> ready_gates(const Lane& lane);
@@ -59,6 +80,9 @@ class Gatekeeper {
   void work(Lane& lane);
   void take_turn(Lane& lane);
   void open(Lane& lane, Gate& gate);
+  void decide_fate(const Lane& lane, Gate& gate);
+  void enter_hold(Hold::State state, Time until);
+  void sit_out_pause();
   void wait(Lane& lane, Time until);
   void pass_time(Time until);
   void keep_time();
@@ -79,6 +103,10 @@ class Gatekeeper {
   std::optional<FiberId> clock_{};
   Time alarm_ = Time::max();  // of the clock's fiber
   Time last_foreground_step_{};
+  std::map<FiberId, AimedCall> aimed_{};
+  Hold hold_{};
+  SimulatedWork points_{};
+  std::uint64_t timers_fired_ = 0;
 };
 
 }  // namespace causalcheck

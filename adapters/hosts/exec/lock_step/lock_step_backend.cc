@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "checker/model/table_offer.h"
+#include "harness/store/owns_folder.h"
 
 namespace causalcheck {
 namespace {
@@ -61,6 +62,7 @@ FaultPowers LockStepBackend::fault_powers(FaultPowers own) {
 
 void LockStepBackend::begin_run_as(const std::string& id) {
   sessions_of_run_.clear();
+  points_ = {};
   next_caller_ = {};
   program_.begin_run(start_, id);
 }
@@ -208,7 +210,14 @@ void LockStepBackend::attach(DeterministicScheduler& scheduler, FaultInjector* f
   gatekeeper_.emplace(scheduler, program_, faults_, declared_, start_.seed);
 }
 
+SimulatedWork LockStepBackend::work() const {
+  // A reset costs about as much as so many steps. A store in a folder gets a new process.
+  const std::uint64_t of_reset = dynamic_cast<const OwnsFolder*>(this) == nullptr ? 10 : 300;
+  return {of_reset + program_.steps(), points_.points_seen, points_.points_held};
+}
+
 void LockStepBackend::detach() {
+  points_ = gatekeeper_->points();
   gatekeeper_.reset();
   faults_.end();
 }

@@ -39,9 +39,16 @@ class LockStepBackend : public ExecBackend, public Simulated, private ExecChanne
   [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override;
 
   void prepare(std::uint64_t seed) override { start_.seed = seed; }
+  void follow_rules(std::uint32_t version) override { start_.rules = version; }
   void attach(DeterministicScheduler& scheduler, FaultInjector* faults) override;
   void detach() override;
   void between_calls() override { gatekeeper_->between_calls(); }
+  void aim(const ScriptEntry* entry, bool overlaps_nothing) override {
+    gatekeeper_->aim(entry, overlaps_nothing);
+  }
+  void await_hold() override { gatekeeper_->await_hold(); }
+  void end_hold() override { gatekeeper_->end_hold(); }
+  [[nodiscard]] SimulatedWork work() const override;
   void wait_between_tries(Time time, bool is_first) override;
   [[nodiscard]] FaultSet storage_faults() const override { return declared_.faults; }
   void trace() override { start_.trace = true; }
@@ -104,8 +111,9 @@ class LockStepBackend : public ExecBackend, public Simulated, private ExecChanne
   std::optional<Gatekeeper> gatekeeper_{};
   RunStart start_{};
   std::map<std::uint64_t, Caller> sessions_of_run_{};
-  Caller next_caller_{};  // of the open or the drain that is about to be sent
-  Time runtime_seen_{};   // outside of a run: the callers' time after the last request
+  Caller next_caller_{};    // of the open or the drain that is about to be sent
+  Time runtime_seen_{};     // outside of a run: the callers' time after the last request
+  SimulatedWork points_{};  // of the last run
   std::size_t steps_before_try_ = 0;
   std::optional<StoreFailure> deadlock_{};
   OverlapCounter overlaps_{};

@@ -16,17 +16,12 @@ namespace {
 constexpr std::size_t kWarningsMax = 5;
 constexpr std::size_t kWarningBytesMax = 500;
 
-/// Whether a call that `fault` strikes ends at its first gate.
-bool has_no_effect(std::optional<FaultKind> fault) {
-  return fault == FaultKind::kRefuse || fault == FaultKind::kDropRequest ||
-         fault == FaultKind::kRestartClient;
-}
-
 }  // namespace
 
 void Stepper::begin_run(const RunStart& start, std::string run) {
   start_ = start;
   traces_ = start.trace;
+  steps_ = 0;
   now_ = Time::zero();
   timer_ = Time::max();
   gates_.clear();
@@ -107,6 +102,7 @@ void Stepper::fire_timer() {
 
 void Stepper::step(const std::string& line) {
   if (ended_) return;
+  ++steps_;
   std::optional<StepReport> report;
   const Result<void> done = channel_.converse(line, [&](const std::string& said) -> Attempt<bool> {
     if (!is_step_report(said)) {

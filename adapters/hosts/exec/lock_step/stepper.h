@@ -56,6 +56,8 @@ class Stepper {
   [[nodiscard]] std::vector<Gate>& gates() { return gates_; }
   /// When the next timer is due; Time::max() if there is none.
   [[nodiscard]] Time timer() const { return timer_; }
+  /// The number of steps in this run.
+  [[nodiscard]] std::uint64_t steps() const { return steps_; }
   [[nodiscard]] Time now() const { return now_; }
   /// Whether anybody has yet to take a response.
   [[nodiscard]] bool has_open_request() const;
@@ -97,6 +99,7 @@ class Stepper {
   const LockStepHello hello_;
   StorageFaults& faults_;
   std::optional<RunStart> start_{};  // until the reset is sent
+  std::uint64_t steps_ = 0;
   Time now_{};
   Time timer_ = Time::max();
   std::vector<Gate> gates_{};

@@ -141,7 +141,23 @@ StorageFate StorageFaults::fate_in(const Outage& outage, const GateReport& gate,
       .fault = FaultKind::kDropRequest, .first_hold = outage.period, .told = "cut off: no effect"};
 }
 
-StorageFate StorageFaults::draw(const GateReport& gate, bool is_awaited, Time now) {
+bool StorageFaults::leaves_to_session(const ScriptFault& fault, const ScriptEntry& entry) const {
+  return injector_ == nullptr || !hello_.faults.contains(fault.kind) ||
+         (!entry.hold && fault.request == 0 && injector_->strikes_sessions(fault.kind));
+}
+
+bool StorageFaults::can_strike(FaultKind kind, const GateReport& gate) const {
+  return !outages_.contains(gate.client) &&
+         injector_->armed_for_storage(possible_at(gate, true)).contains(kind);
+}
+
+StorageFate StorageFaults::pause_at(const GateReport& gate) {
+  injector_->late_request_sent();
+  return {.window = open_window(FaultKind::kPause, gate.client), .delays_last_reads = true};
+}
+
+StorageFate StorageFaults::draw(const GateReport& gate, bool is_awaited, Time now,
+                                const std::optional<ScriptFault>& aimed) {
   if (injector_ == nullptr) return {};
   std::erase_if(outages_, [&](const auto& entry) {
     const bool is_over = entry.second.until <= now || injector_->stopped();
@@ -152,7 +168,8 @@ StorageFate StorageFaults::draw(const GateReport& gate, bool is_awaited, Time no
   if (const auto outage = outages_.find(gate.client); outage != outages_.end()) {
     return fate_in(outage->second, gate, now);
   }
-  const DrawnFault fault = injector_->draw_for_storage(possible_at(gate, is_awaited));
+  const DrawnFault fault = aimed ? DrawnFault{aimed->kind, aimed->how}
+                                 : injector_->draw_for_storage(possible_at(gate, is_awaited));
   if (!fault.kind) return {};
   const std::size_t window = open_window(*fault.kind, gate.client);
   if (fault.kind == FaultKind::kPartition || fault.kind == FaultKind::kFlip) {

@@ -22,6 +22,12 @@ struct StorageFate {
   std::string told{};  // for people
 };
 
+/// Whether a call that `fault` strikes ends at its first gate.
+[[nodiscard]] inline bool has_no_effect(std::optional<FaultKind> fault) {
+  return fault == FaultKind::kRefuse || fault == FaultKind::kDropRequest ||
+         fault == FaultKind::kRestartClient;
+}
+
 /// The faults below a simulated program. The injector draws them and keeps their windows. Their
 /// lengths are counted here, in steps of the program.
 class StorageFaults {
@@ -47,8 +53,17 @@ class StorageFaults {
   /// When a client that is paused at `now` goes on; none if there is no such client.
   [[nodiscard]] std::optional<Time> end_of_pause(Time now) const;
 
-  /// `is_awaited`: the request that `gate` works for is still open.
-  [[nodiscard]] StorageFate draw(const GateReport& gate, bool is_awaited, Time now);
+  /// Whether `fault` of `entry` is not for its storage calls, since it strikes the whole call.
+  [[nodiscard]] bool leaves_to_session(const ScriptFault& fault, const ScriptEntry& entry) const;
+  /// Whether a fault of this kind can strike `gate` of an open request.
+  [[nodiscard]] bool can_strike(FaultKind kind, const GateReport& gate) const;
+
+  /// `is_awaited`: the request that `gate` works for is still open. An `aimed` fault takes the
+  /// place of a random one.
+  [[nodiscard]] StorageFate draw(const GateReport& gate, bool is_awaited, Time now,
+                                 const std::optional<ScriptFault>& aimed);
+  /// The client of `gate` is paused there, for as long as the caller holds the gate.
+  [[nodiscard]] StorageFate pause_at(const GateReport& gate);
   /// The call has taken effect.
   void land(StorageFate& fate);
   /// The call has passed its last gate, or never will.

@@ -26,9 +26,10 @@ void add_search_options(CLI::App& fuzz, FuzzArguments& a) {
                   "default), plain, swarm, uniform, priorities (PCT), stall, stay or "
                   "partial-order (POS); see docs/results/power.md")
       ->type_name("NAME");
-  fuzz.add_option("--small-first", a.small_first,
-                  "Start a deterministic simulation with small programs and plans. The default "
-                  "is yes, unless both the seed and the number of runs are given")
+  fuzz.add_option(
+          "--small-first", a.small_first,
+          "Start a deterministic simulation with small programs and plans. The default "
+          "is yes for a table, and otherwise unless both the seed and the number of runs are given")
       ->type_name("yes|no");
   CLI::Option* every =
       fuzz.add_flag("--every-interleaving", a.every_interleaving,

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "harness/campaign/evidence.h"
 #include "harness/campaign/gaps.h"
 #include "harness/campaign/levels/level_ladder.h"
 #include "harness/cli/print/json/json_object.h"
@@ -242,6 +243,11 @@ ordered_json campaign_members(const CampaignOptions& options, const CampaignResu
         {"longest_ms", std::chrono::floor<std::chrono::milliseconds>(tally.longest).count()}};
   }
   json["calls"] = calls_json(s.calls);
+  if (const std::uint64_t programs = s.runs - usual_runs(s); programs > 0) {
+    json["small_programs"] = {{"runs", programs},
+                              {"points_held", points_in(s.coverage.points_held)},
+                              {"points_seen", points_in(s.coverage.points_seen)}};
+  }
   if (!s.coverage.decided.empty()) {
     json["decided"] = {{"methods", s.coverage.decided},
                        {"options", s.coverage.decided_by_option},

@@ -19,6 +19,17 @@ namespace {
 constexpr std::array<std::uint32_t, 4> kOutagesMs{1500, 6000, 15'000, 30'000};
 constexpr std::array<std::uint32_t, 4> kRealTimeOutagesMs{2500, 4000, 6000, 10'000};
 
+// Retention times, grace periods and session timeouts are this long.
+constexpr std::array<std::uint32_t, 4> kLongOutagesMs{200'000, 1'000'000, 4'000'000, 11'000'000};
+// The messages of a long outage grow with the firings of the shortest timer.
+constexpr std::uint64_t kTicksOfALongOutage = 3000;
+constexpr std::uint32_t kLagMs = 600'000;
+
+/// Without session guarantees, a write has to win only against what every node had time to get.
+bool needs_lag(const ApiMenu& menu) {
+  return !menu.contract.sees_latest() && !menu.contract.reads_own_writes;
+}
+
 class NetworkDraws : NetworkEntries {
  public:
   using NetworkEntries::NetworkEntries;
@@ -32,14 +43,12 @@ class NetworkDraws : NetworkEntries {
     for (ScriptEntry& call : std::span(calls).first(settle)) {
       if (call.invocation.verb != ApiVerb::kWait) calls_.push_back(&call);
     }
-    if (is_sequential) {
+    if (is_sequential && !kinds_.empty() && has_absence(menu_, seed_)) {
+      add_absence();
+    } else if (is_sequential) {
       add_in_sequence();
     } else if (has_idle_time()) {
       add_around_idle_time();
-    } else if (outlasts_lag()) {
-      add_calls(calls_.size() - std::min<std::size_t>(calls_.size() / 2, 10));
-      add_change({.target = NetworkChange::Target::kLag}, false);
-      add_outage(0);
     } else {
       add_with_faults();
     }
@@ -64,6 +73,10 @@ class NetworkDraws : NetworkEntries {
     if (kinds_.empty()) return add_mixture();
     if (is_real_time() ? seed_ % 2 == 1 : draws_.one_in(12 + ticks_in(20)))
       return add_outage(calls_.size() / 2);
+    // A queue has to be drained in the end.
+    if (has(FaultKind::kPause) && !is_real_time() && !aim_of(seed_) && pace_.call_ms > 0 &&
+        !calls_.empty() && calls_.back()->invocation.verb != ApiVerb::kDrain && draws_.one_in(6))
+      return add_held_call();
     if (has_rough_links(menu_, seed_)) {
       rough_.emplace(draws_, menu_, armed_);
       // It takes dozens of failovers, so it is rarer where those are costly.
@@ -106,13 +119,79 @@ class NetworkDraws : NetworkEntries {
     return !is_real_time() && !aim_of(seed_) && seed_ % period == 23;
   }
 
-  /// Without session guarantees, a write has to win only against what every node had time to get.
-  [[nodiscard]] bool outlasts_lag() {
-    constexpr std::uint32_t kLagMs = 600'000;
-    if (menu_.contract.sees_latest() || menu_.contract.reads_own_writes || is_real_time() ||
-        kinds_.empty() || aim_of(seed_))
-      return false;
-    return draws_.one_in(16 + ticks_in(kLagMs) / 200 + ticks_in(pace_.longest_timer_ms) / 20);
+  [[nodiscard]] std::uint32_t long_outage_ms() {
+    const std::uint32_t ms = draws_.one_of(kLongOutagesMs);
+    const std::uint64_t affordable = kTicksOfALongOutage * pace_.shortest_timer_ms;
+    return affordable == 0 ? ms
+                           : static_cast<std::uint32_t>(std::min<std::uint64_t>(ms, affordable));
+  }
+
+  /// The first half of the calls reaches all nodes, and the victim misses the second half.
+  void add_absence() {
+    const std::string client = client_label(other_than(victim_));
+    const auto add_in_turn = [&](std::size_t count) {
+      for (; count > 0; --count, calls_.pop_front()) {
+        calls_.front()->client = client;
+        calls_.front()->timing.wait_ms = pace_.patience_ms();
+        add(std::move(*calls_.front()));
+        gap_ = 1;
+      }
+    };
+    gap_ = 2 * pace_.start_ms;
+    add_in_turn(calls_.size() / 2);
+    gap_ = 1 + 2 * pace_.failover_ms;
+    if (needs_lag(menu_)) add_change({.target = NetworkChange::Target::kLag}, false);
+    isolate_victim();
+    gap_ = 1 + 2 * pace_.failover_ms;
+    add_in_turn(calls_.size());
+    const std::uint64_t of_timers =
+        2 * std::min<std::uint64_t>(pace_.longest_timer_ms,
+                                    4 * kTicksOfALongOutage * pace_.shortest_timer_ms);
+    gap_ = static_cast<std::uint32_t>(
+        std::clamp<std::uint64_t>(of_timers, long_outage_ms(), kNetworkWaitMsMax));
+    add_change({}, false);
+  }
+
+  /// No message reaches the victim until it is healed, if one of the run's faults can do that.
+  void isolate_victim() {
+    using enum FaultKind;
+    const NodeMask victim = bit_of(victim_);
+    std::vector<NetworkChange> ways{{kPartition, victim, all_but(victim), true},
+                                    {kPartition, victim, all_but(victim), true},
+                                    {kLoss, victim, all_but(victim), true},
+                                    {.fault = kCrash, .to = victim, .stays_down = true}};
+    std::erase_if(ways, [this](const NetworkChange& one) { return !has(*one.fault); });
+    ways.empty() ? add_lasting_fault() : add_change(draws_.pick(ways), false);
+  }
+
+  /// A small program: after a short setup, a node stops at one of the sends of its call. Other
+  /// clients make whole calls meanwhile, and a few follow when it goes on.
+  void add_held_call() {
+    const auto add_whole = [this](std::size_t count, bool avoids_victim) {
+      for (; count > 0 && !calls_.empty(); --count) {
+        if (avoids_victim) calls_.front()->client = client_label(other_than(victim_));
+        add_calls(1);
+        script_.back().timing.wait_ms = pace_.patience_ms();
+      }
+    };
+    std::erase_if(calls_, [](const ScriptEntry* call) {
+      return call->invocation.handle != 0 || call->invocation.on.is_number();
+    });
+    add_whole(draws_.below(4), false);
+    if (calls_.empty()) return;
+    victim_ = home_of(*calls_.front());
+    add_calls(1);
+    script_.back().timing.wait_ms = 0;
+    gap_ = call_patience_ms();
+    add({.kind = ScriptEntry::Kind::kNetwork,
+         .change = {.fault = FaultKind::kPause, .to = bit_of(victim_)},
+         .timing = {.trigger = NetworkTiming::Trigger::kSend,
+                    .node = victim_,
+                    .count = draws_.between(1, 2 * nodes_)}});
+    await_failover();
+    add_whole(draws_.between(1, 3), true);
+    add_change({}, false);
+    add_whole(draws_.below(3), false);
   }
 
   /// Every timer fires before the last calls, also one that counts the ticks of another.
@@ -136,12 +215,14 @@ class NetworkDraws : NetworkEntries {
     add_calls(calls_.size());
   }
 
-  /// One fault lasts for seconds. Few calls follow it, since a later write may repair its harm.
+  /// One fault lasts for seconds, or for hours. Few calls follow it, since a later write may repair
+  /// its harm.
   void add_outage(std::size_t calls_before) {
     add_calls(calls_before);
     add_lasting_fault();
     add_calls(calls_.size() * draws_.between(2, 4) / 4);
     gap_ = draws_.one_of(is_real_time() ? kRealTimeOutagesMs : kOutagesMs);
+    if (!is_real_time() && draws_.one_in(6)) gap_ = std::max(gap_, long_outage_ms());
     add_calls(calls_.size() / 2);
     add_change({}, false);
     add_calls(calls_.size());
@@ -370,13 +451,22 @@ bool restarts_after_writes(const ApiMenu& menu, std::uint64_t seed) {
          !aim_of(seed) && seed % 24 == 9;
 }
 
+bool has_absence(const ApiMenu& menu, std::uint64_t seed) {
+  if (!menu.offer.network || menu.offer.network->is_real_time || aim_of(seed)) return false;
+  const std::uint32_t tick = menu.network.shortest_timer_ms;
+  const std::uint64_t ticks =
+      tick == 0 ? 0 : kTicksOfALongOutage + (needs_lag(menu) ? kLagMs / tick : 0);
+  return seed % (16 + ticks / 400) == 12 && !restarts_after_writes(menu, seed);
+}
+
 FaultSet take_network_faults(const PlanOptions& options, const ApiMenu& menu, Plan& plan) {
   constexpr std::uint32_t kRunsPerCalmRun = 16;
   const FaultSet armed = faults_of(std::exchange(plan.faults, {}));
   if (aim_of(plan.seed)) return armed;
   // A campaign in real time has too few runs to leave faults out of any.
   if (menu.offer.network->is_real_time) return faults_of(options.faults);
-  if (restarts_after_writes(menu, plan.seed)) return faults_of(options.faults);
+  if (restarts_after_writes(menu, plan.seed) || has_absence(menu, plan.seed))
+    return faults_of(options.faults);
   // Errors and wrong results that need no fault are the easiest to understand.
   if (ShapeDraws(split_mix(plan.seed) + 12).one_in(kRunsPerCalmRun)) return {};
   return has_rough_links(menu, plan.seed) ? faults_of(options.faults) : armed;

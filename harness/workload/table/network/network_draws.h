@@ -14,6 +14,10 @@ namespace causalcheck {
 /// turns, so that the shortest default campaign has one.
 [[nodiscard]] bool restarts_after_writes(const ApiMenu& menu, std::uint64_t seed);
 
+/// Whether this run keeps one node away for longer than every timer, while its keys are overwritten
+/// and deleted. Seeds take turns, and costly runs are rarer.
+[[nodiscard]] bool has_absence(const ApiMenu& menu, std::uint64_t seed);
+
 /// Disarms `plan`, and returns the faults for its network.
 [[nodiscard]] FaultSet take_network_faults(const PlanOptions& options, const ApiMenu& menu,
                                            Plan& plan);
@@ -23,7 +27,8 @@ namespace causalcheck {
 ///
 /// Each run has its own rates of faults, of overlapping calls and of long waits (swarm testing).
 /// Long waits are as long as the store's timers and failovers, which the menu's NetworkPace has.
-/// A script that `is_sequential` gets no overlaps, and no faults but those restarts.
+/// A script that `is_sequential` gets no overlaps, and no faults but those restarts or that
+/// absence.
 void draw_network(ShapeDraws& draws, const ApiMenu& menu, FaultSet armed, bool is_sequential,
                   Plan& plan);
 

@@ -1,0 +1,167 @@
+#include "harness/workload/table/small_draws.h"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace causalcheck {
+namespace {
+
+using Methods = std::vector<const Invocation*>;
+
+/// The faults that can strike at a hold, each as often as its weight. Those that leave a write's
+/// outcome unknown are the hardest to handle.
+constexpr std::array<std::pair<FaultKind, std::size_t>, 12> kFaultsAtHold{{
+    {FaultKind::kDropAnswer, 4},
+    {FaultKind::kReset, 1},
+    {FaultKind::kLateRequest, 2},
+    {FaultKind::kDuplicate, 1},
+    {FaultKind::kDropRequest, 1},
+    {FaultKind::kRefuse, 1},
+    {FaultKind::kTruncate, 1},
+    {FaultKind::kThrottle, 2},
+    {FaultKind::kConflict, 2},
+    {FaultKind::kStaleList, 1},
+    {FaultKind::kRestartClient, 2},
+    {FaultKind::kPause, 4},
+}};
+
+bool is_maintenance(const Invocation& method) { return method.verb == ApiVerb::kMaintain; }
+bool changes_store(const Invocation& method) {
+  return row_of(method.verb).writes || is_maintenance(method);
+}
+bool adds_data(const Invocation& method) {
+  using enum ApiVerb;
+  return method.verb == kPut || method.verb == kEnqueue || method.verb == kOperation;
+}
+
+class SmallDraws {
+ public:
+  explicit SmallDraws(const ScriptDraws& with) : with_(with), draws_(with.draws) {
+    for (const Invocation* const method : with.methods.used()) {
+      any_.push_back(method);
+      mostly_writes_.insert(mostly_writes_.end(), changes_store(*method) ? 3 : 1, method);
+      if (is_maintenance(*method)) maintenance_.push_back(method);
+      if (adds_data(*method)) adding_.push_back(method);
+    }
+    if (adding_.empty()) adding_ = mostly_writes_;
+  }
+
+  void add() {
+    add_setup();
+    const std::optional<FaultKind> fault = draws_.one_in(3) ? std::nullopt : draw_fault();
+    if (!fault && can_overlap() && draws_.one_in(4)) return add_race();
+    const std::size_t held = script().size();
+    add_call(draws_.one_in(2) ? any_ : mostly_writes_, "A");
+    hold_last_call(fault);
+    const bool needs_rival = !fault || fault == FaultKind::kPause;
+    if (can_overlap() && (needs_rival || draws_.one_in(2))) {
+      add_rival(fault == FaultKind::kPause);
+      Position position = script()[held].start = 1;
+      for (ScriptEntry& entry : std::span(script()).subspan(held + 1)) {
+        entry.start = ++position;
+        entry.end = ++position;
+      }
+      script()[held].end = ++position;
+    }
+    if (draws_.one_in(3)) add_call(any_, "A");
+  }
+
+ private:
+  [[nodiscard]] CallScript& script() { return with_.plan.script; }
+  [[nodiscard]] bool can_overlap() const {
+    return with_.menu.offer.overlaps && with_.plan.clients > 1;
+  }
+  [[nodiscard]] std::string any_client() {
+    return client_label(draws_.below(std::min(with_.plan.clients, 2U)));
+  }
+  void add_call(const Methods& methods, const std::string& client) {
+    with_.calls.add_drawn_call(*draws_.pick(methods), client);
+  }
+
+  void add_setup() {
+    for (std::uint32_t left = draws_.one_of<8>({0, 0, 1, 1, 2, 2, 3, 5}); left > 0; --left) {
+      const std::string client = any_client();
+      add_call(draws_.one_in(2) ? adding_ : mostly_writes_, client);
+    }
+    // What a store loads or creates lazily, it does again then.
+    if (!script().empty() && menu_has(with_.menu, ApiVerb::kReopen) && draws_.one_in(4))
+      with_.calls.add_drawn_call(first_way_of(with_.menu, ApiVerb::kReopen), "A");
+  }
+
+  std::optional<FaultKind> draw_fault() {
+    const FaultSet asked = faults_of(with_.plan.faults);
+    std::vector<FaultKind> lots;
+    for (const auto& [kind, weight] : kFaultsAtHold)
+      lots.insert(lots.end(), asked.contains(kind) ? weight : 0, kind);
+    return lots.empty() ? std::nullopt : std::optional(draws_.pick(lots));
+  }
+
+  // The scheduler interleaves these freely, which finds what needs more than one stop.
+  void add_race() {
+    const std::uint32_t clients = draws_.between(2, std::min(with_.plan.clients, 3U));
+    for (ClientId client = 0; client < clients; ++client) {
+      add_call(mostly_writes_, client_label(client));
+      script().back().start = 1 + client;
+      script().back().end = 1 + clients + client;
+    }
+  }
+
+  // The number of a call's gates is not known. Most libraries make a few reads and then a few
+  // writes, and a thread takes many locks.
+  void hold_last_call(std::optional<FaultKind> fault) {
+    using enum FaultKind;
+    ScriptEntry& entry = script().back();
+    ScriptHold& hold = entry.hold.emplace();
+    const bool has_storage_calls = with_.menu.offer.has_storage_calls;
+    const bool needs_write = fault == kLateRequest || fault == kDuplicate || fault == kConflict;
+    hold.counts_writes = has_storage_calls && changes_store(entry.invocation) &&
+                         (needs_write || !draws_.one_in(fault && fault != kThrottle ? 4 : 2));
+    const std::uint32_t gates = hold.counts_writes  ? draws_.one_of<4>({2, 2, 2, 4})
+                                : has_storage_calls ? draws_.one_of<4>({2, 2, 4, 8})
+                                                    : draws_.one_of<4>({4, 8, 16, 48});
+    hold.gate = draws_.below(gates);
+    hold.is_after = has_storage_calls && fault != kPause && draws_.one_in(2);
+    hold.stops_clock = fault != kPause && draws_.one_in(fault ? 6 : 2);
+    if (!fault) return;
+    // From 240 on, a lost request or response takes seconds to show.
+    entry.faults.push_back({*fault, draws_.below(240)});
+    if (fault != kPause && fault != kRestartClient && fault != kDuplicate && draws_.one_in(2))
+      hold.repeats = draws_.one_in(3) ? ScriptHold::Repeats::kAll : ScriptHold::Repeats::kRetries;
+  }
+
+  // Maintenance removes what the held call still needs, often in two steps: it compacts, and then
+  // deletes.
+  void add_rival(bool follows_pause) {
+    if (maintenance_.empty() || draws_.one_in(follows_pause ? 4 : 2)) {
+      for (std::uint32_t left = draws_.one_of<4>({1, 1, 2, 3}); left > 0; --left)
+        add_call(mostly_writes_, "B");
+      return;
+    }
+    if (draws_.one_in(2)) add_call(adding_, "B");
+    for (Methods left = maintenance_; !left.empty();) {
+      const Invocation* const way = draws_.pick(left);
+      std::erase(left, way);
+      with_.calls.add_drawn_call(*way, "B");
+    }
+  }
+
+  const ScriptDraws& with_;
+  ShapeDraws& draws_;
+  Methods any_{};
+  Methods mostly_writes_{};
+  Methods adding_{};
+  Methods maintenance_{};
+};
+
+}  // namespace
+
+void add_small_program(const ScriptDraws& with) { SmallDraws(with).add(); }
+
+}  // namespace causalcheck
