@@ -372,6 +372,7 @@ causalcheck_add_library(
     support/version.cc support/version.h
     support/files/byte_input.cc support/files/byte_input.h
     support/files/file_descriptor.h
+    support/files/file_name.h
     support/files/files.cc support/files/files.h
     support/files/folders.h
     support/files/out_folder.h

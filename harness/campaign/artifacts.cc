@@ -19,6 +19,7 @@
 #include "harness/report/regression/regression.h"
 #include "harness/report/summary/step_text.h"
 #include "harness/report/summary/workload_notes.h"
+#include "harness/support/files/file_name.h"
 #include "harness/support/files/files.h"
 #include "harness/support/files/folders.h"
 #include "harness/support/secrets.h"
@@ -179,7 +180,7 @@ Attempt<void> write_server_logs(const std::string& folder, const std::vector<Ser
   for (const ServerLog& server : servers) {
     const Attempt<std::string> said = server.text ? *server.text : end_of_log(server.log);
     if (!said) return said.error();
-    const auto written = write_file_atomically((place / (server.name + ".log")).string(),
+    const auto written = write_file_atomically(place / (uploadable_name(server.name) + ".log"),
                                                server.start_command + "\n" + scrub_secrets(*said));
     if (!written) return written.error();
   }

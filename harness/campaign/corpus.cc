@@ -24,6 +24,7 @@
 #include "harness/shrink/replay/classes.h"
 #include "harness/shrink/shrink.h"
 #include "harness/store/settings.h"
+#include "harness/support/files/file_name.h"
 #include "harness/support/files/files.h"
 #include "harness/support/files/folders.h"
 #include "harness/support/secrets.h"
@@ -373,9 +374,9 @@ Attempt<CorpusEntry> parse_corpus_entry(std::string_view text) {
 
 std::string corpus_entry_name(const CorpusEntry& entry) {
   const std::string name = artifact_name(entry.plan.backend, entry.plan.seed);
-  std::string kind = entry.fingerprint;  // it may come from a file
-  std::replace_if(
-      kind.begin(), kind.end(), [](char c) { return c == '/' || c < ' '; }, '_');
+  std::string kind = uploadable_name(entry.fingerprint);  // it may come from a file
+  std::ranges::replace_if(
+      kind, [](char c) { return c < ' '; }, '_');
   return fmt::format("{}-{}-{}.json", name.substr(0, name.rfind('-')), kind,
                      (entry.sync_plan.empty() ? plan_hash(entry.plan) : hex_hash(entry.sync_plan))
                          .substr(0, kHashDigitsInName));

@@ -9,6 +9,7 @@
 #include <fstream>
 #include <system_error>
 
+#include "harness/support/files/file_name.h"
 #include "harness/support/files/files.h"
 #include "harness/support/text/hex_hash.h"
 
@@ -110,7 +111,11 @@ std::string TestPlaces::top_out() const {
 
 std::string TestPlaces::out() const {
   if (package_ == top_ || !lies_within(package_, top_)) return top_out();
-  return top_out() / package_.lexically_relative(top_);
+  const fs::path below = package_.lexically_relative(top_);
+  if (path_is_there(top_out() / below)) return top_out() / below;  // it may hold saved failures
+  fs::path out = top_out();
+  for (const fs::path& part : below) out /= uploadable_name(part.string());
+  return out;
 }
 
 std::string TestPlaces::portable(const std::string& path) const {

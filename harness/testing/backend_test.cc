@@ -30,6 +30,7 @@
 #include "harness/search/small_first.h"
 #include "harness/store/simulated.h"
 #include "harness/store/takes_turns.h"
+#include "harness/support/files/file_name.h"
 #include "harness/support/files/files.h"
 #include "harness/support/text/words.h"
 #include "harness/testing/named_backend_test.h"
@@ -47,7 +48,7 @@ class RunningFile {
  public:
   RunningFile(const std::string& out, std::string name) : folder_(out) {
     std::ranges::replace(name, '/', '_');  // of a parameterised test
-    path_ = (fs::path(out) / (name + ".running")).string();
+    path_ = (fs::path(out) / (uploadable_name(name) + ".running")).string();
     std::error_code error;
     fs::create_directories(folder_, error);
     if (const Attempt<std::string> left = read_file(path_); left.has_value()) left_behind_ = *left;

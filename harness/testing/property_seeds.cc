@@ -10,6 +10,7 @@
 
 #include "harness/campaign/named_test.h"
 #include "harness/run/interrupted.h"
+#include "harness/support/files/file_name.h"
 #include "harness/support/files/files.h"
 #include "harness/support/files/out_folder.h"
 #include "harness/testing/test_program.h"
@@ -42,8 +43,10 @@ std::string test_property(const std::string& test, const std::string& start, std
   const std::string command = movable_test_command(test, start);
   const std::filesystem::path out =
       variables->out.empty() ? BackendTestOptions().out : variables->out;
-  std::string file = test + ".seed";
-  std::ranges::replace(file, '/', '_');
+  std::string name = test;
+  std::ranges::replace(name, '/', '_');
+  std::string file = name + ".seed";  // earlier versions saved any name
+  if (!std::ifstream(start / out / file)) file = uploadable_name(name) + ".seed";
   const std::string shown = out / file;
 
   PropertyCheck last;

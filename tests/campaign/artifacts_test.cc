@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <vector>
 
 #include "harness/run/run.h"
 #include "harness/support/files/temporary_folder.h"
@@ -132,6 +133,23 @@ TEST_F(ArtifactTest, SaysWhereItCouldNotBeWritten) {
   const auto folder = write_artifact(file, "toy-3", artifact);
   ASSERT_FALSE(folder.has_value());
   EXPECT_NE(folder.error().text.find(file), std::string::npos);
+}
+
+TEST(WriteServerLogs, GivesEachServerANameThatCanBeUploaded) {
+  const auto folder = TemporaryFolder::make("artifacts");
+  ASSERT_TRUE(folder.has_value());
+  std::vector<ServerLog> servers;
+  for (const char* const name : {"db_1", "db:1", "db/1", "db\n1", "../db", ".db", "\"*<>?|\r"}) {
+    servers.push_back({.name = name, .text = "ready"});
+  }
+  ASSERT_TRUE(write_server_logs(folder->path(), servers));
+  std::size_t logs = 0;
+  for (const auto& log : std::filesystem::directory_iterator(folder->path() + "/servers")) {
+    const std::string name = log.path().filename();
+    EXPECT_TRUE(name.find_first_of("\"*:<>?|\r\n") == std::string::npos && name[0] != '.') << name;
+    ++logs;
+  }
+  EXPECT_EQ(logs, servers.size());
 }
 
 TEST(WriteServerLogs, KeepsTheStartCommandAndTheEndOfWhatAServerSaid) {

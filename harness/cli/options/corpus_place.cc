@@ -6,6 +6,7 @@
 
 #include "harness/object_store.h"
 #include "harness/run/schedule/steady_runtime.h"
+#include "harness/support/files/file_name.h"
 #include "harness/support/files/files.h"
 #include "harness/support/files/folders.h"
 #ifdef CAUSALCHECK_HAS_S3
@@ -56,7 +57,8 @@ Attempt<void> download(ObjectStore& bucket, const std::string& folder) {
     const auto content = bucket.get(key, clock, clock.now() + kBucketWait);
     if (!content) return Refusal::because(content.error().text);
     if (!*content) continue;  // removed just now
-    const std::string path = (fs::path(folder) / key).string();
+    const std::string path =
+        fs::path(folder) / (uploadable_name(fs::path(key).stem().string()) + ".json");
     if (Attempt<void> kept = write_file_atomically(path, **content); !kept) return kept;
     std::erase(*outdated, path);
   }
@@ -93,7 +95,7 @@ Attempt<std::string> fetch_corpus(const std::string& place, const std::string& o
   std::string name = place.substr(0, place.find('?'));
   std::replace(name.begin(), name.end(), '/', '_');
   std::replace(name.begin(), name.end(), ':', '_');
-  std::string folder = (fs::path(out) / "copies-of-buckets" / name).string();
+  std::string folder = (fs::path(out) / "copies-of-buckets" / uploadable_name(name)).string();
   if (const Attempt<void> copied = download(**bucket, folder); !copied) return copied.error();
   return folder;
 }
