@@ -4,6 +4,9 @@
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <linux/fs.h>
+#include <sys/file.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
@@ -11,17 +14,23 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <chrono>
 #include <csignal>
+#include <cstdint>
+#include <filesystem>
 #include <fstream>
 #include <map>
 #include <optional>
 #include <string>
 #include <thread>
 #include <utility>
+#include <vector>
 
+#include "adapters/hosts/disk/folder_archive.h"
+#include "adapters/hosts/disk/traced_thread.h"
 #include "tests/folder/file_idioms.h"
 #include "tests/folder/watched_child.h"
 
@@ -57,6 +66,15 @@ class Disk : public ::testing::Test {
     return where + ": " + folder_text(folder().path());
   }
 
+  /// What a power loss says after `call` on the file "f". None if this file system refuses it.
+  std::optional<std::string> loss_after(bool (*call)(int file)) {
+    begin_with("old");
+    if (!child_succeeds(children_.start([call] { ::_exit(call(::open("f", O_RDWR)) ? 0 : 1); }))) {
+      return std::nullopt;
+    }
+    return folder().lose_power({}).value();
+  }
+
   WatchedChildren children_{};
 };
 
@@ -65,6 +83,250 @@ TEST_F(Disk, KeepsWhatLinuxGuaranteesAndNoMore) {
     SCOPED_TRACE(idiom.name);
     EXPECT_EQ(children_.outcome(idiom.calls, {}), idiom.durable);
   }
+}
+
+TEST_F(Disk, KeepsOrUndoesAShiftAsAWhole) {
+  const std::vector<FileIdiom> idioms = shifting_idioms();
+  if (idioms.empty()) GTEST_SKIP() << "TMPDIR has to be on ext4 or XFS";
+  for (const FileIdiom& idiom : idioms) {
+    SCOPED_TRACE(idiom.name);
+    EXPECT_EQ(children_.outcome(idiom.calls, {}), idiom.durable);
+  }
+  for (const FileSystem model : {FileSystem::kJournal, FileSystem::kPosix}) {
+    EXPECT_EQ(children_.outcome(idioms.front().calls, {model, PowerCut::Names::kKept}), "f=bb");
+  }
+}
+
+TEST_F(Disk, ACallThatTheModelLacksIsABlindSpot) {
+  const auto loss = loss_after([](int file) {
+    struct {  // space_resv
+      std::int64_t type = 0, start = 0, length = 2;
+      std::array<std::int32_t, 6> unused{};
+    } range;
+    return ::ioctl(file, _IOW('X', 43, decltype(range)), &range) ==
+           0;  // an old way to punch a hole
+  });
+  if (!loss) GTEST_SKIP() << "TMPDIR has to be on a file system with holes";
+  EXPECT_THAT(*loss, HasSubstr("not simulated: the store changes f by ioctl 0x4030582b"));
+  EXPECT_THAT(folder().blind_spot(), Optional(HasSubstr("which the model of the disk lacks")));
+  EXPECT_EQ(folder_text(folder().path()), "f=__d");
+}
+
+TEST_F(Disk, OnlyTheAttributeForSynchronousWritesIsABlindSpot) {
+  const auto loss = loss_after([](int file) {
+    int attributes = 0;
+    ::ioctl(file, FS_IOC_GETFLAGS, &attributes);
+    attributes |= FS_SYNC_FL;
+    ::ioctl(file, FS_IOC_SETFLAGS, &attributes);
+    return true;
+  });
+  EXPECT_THAT(loss, Optional(HasSubstr("the store changes when f is durable")));
+  EXPECT_THAT(loss_after([](int file) {
+                int attributes = FS_NOATIME_FL;
+                ::ioctl(file, FS_IOC_SETFLAGS, &attributes);
+                return true;
+              }),
+              Optional(std::string("nothing lost")));
+}
+
+TEST_F(Disk, AWhiteoutIsABlindSpot) {
+  const auto loss = loss_after(
+      [](int) { return ::renameat2(AT_FDCWD, "f", AT_FDCWD, "g", RENAME_WHITEOUT) == 0; });
+  if (!loss) GTEST_SKIP() << "TMPDIR has to be on a file system with whiteouts";
+  EXPECT_THAT(*loss, HasSubstr("not simulated: f is a device or a whiteout"));
+}
+
+TEST_F(Disk, KeepsASyncedClone) {
+  const std::string large(1U << 20U, 'o');
+  begin_with(large);
+  const bool has_cloned = child_succeeds(children_.start([&] {
+    std::ofstream("g") << std::string(large.size(), 'n');
+    const int file = ::open("f", O_WRONLY);
+    if (::ioctl(file, FICLONE, ::open("g", O_RDONLY)) != 0) ::_exit(1);
+    MUST(::fsync(file) == 0 && ::unlink("g") == 0 && ::fsync(::open(".", O_RDONLY)) == 0);
+  }));
+  if (!has_cloned) GTEST_SKIP() << "TMPDIR has to be on XFS or btrfs";
+  ASSERT_TRUE(folder().lose_power({}).has_value());
+  EXPECT_EQ(folder_text(folder().path()), "f=n*1048576");
+}
+
+TEST_F(Disk, ADirectWriteSyncsOnlyItsSectorsUnlessTheCacheHasChanges) {
+  for (const auto& [is_direct, left] : {std::pair{true, "n*512o*512"}, {false, "n*1024"}}) {
+    begin_with(std::string(1024, 'o'));
+    const std::string path = folder().path() + "/f";
+    DiskModel disk(folder().path());
+    struct stat status {};
+    ASSERT_EQ(::stat(path.c_str(), &status), 0);
+    disk.expect_write(1, disk.find(status), {.offset = 512, .length = 512, .is_direct = is_direct});
+    disk.expect_write(1, disk.find(status),
+                      {.sync = SyncKind::kData, .length = 512, .is_direct = true});
+    std::fstream(path) << std::string(1024, 'n');
+    std::vector<std::string> losses;
+    ASSERT_TRUE(fill_folder(folder().path(), disk.after({}, losses)).has_value());
+    EXPECT_EQ(folder_text(folder().path()), std::string("f=") + left);
+  }
+}
+
+class FailedSync : public Disk {
+ protected:
+  void SetUp() override {
+    Disk::SetUp();
+    if (!TracedThread(::getpid()).share(STDERR_FILENO).is_open()) {
+      GTEST_SKIP() << "it needs Linux 5.6, and a sandbox that allows pidfd_getfd";
+    }
+  }
+
+  /// Makes `calls` on the file "f", whose first sync drops what it should write. Returns what a
+  /// restart then finds.
+  std::string after_failed_sync(const FileCalls& calls, bool drops = true) {
+    begin_with("old");
+    folder().fail_calls({.first = IoError::Calls::kSyncs,
+                         .is_disk_full = false,
+                         .drops_unsynced = drops,
+                         .limit = std::chrono::minutes(1)});
+    EXPECT_TRUE(child_succeeds(children_.start(calls)));
+    EXPECT_TRUE(folder().keep_everything().has_value());
+    return folder_text(folder().path());
+  }
+};
+
+bool fails(ssize_t result) { return result < 0 && errno == EIO; }
+
+/// Writes to "f" through a description of its own, whose sync fails.
+int fail_a_sync() {
+  const int file = ::open("f", O_RDWR);
+  MUST(::write(file, "new", 3) == 3 && fails(::fsync(file)));
+  return file;
+}
+
+TEST_F(FailedSync, IsReportedOnceToEachOpenDescription) {
+  const std::map<std::string, ssize_t (*)(int)> syncs{
+      {"fsync", [](int file) -> ssize_t { return ::fsync(file); }},
+      {"fdatasync", [](int file) -> ssize_t { return ::fdatasync(file); }},
+      {"syncfs", [](int file) -> ssize_t { return ::syncfs(file); }},
+      {"sync_file_range",
+       [](int file) -> ssize_t {
+         return ::sync_file_range(file, 0, 0, SYNC_FILE_RANGE_WAIT_AFTER);
+       }},
+      {"RWF_DSYNC", [](int file) {
+         char byte = 'x';
+         const iovec one{&byte, 1};
+         return ::pwritev2(file, &one, 1, 4096, RWF_DSYNC);
+       }}};
+  for (const auto& [name, sync] : syncs) {
+    SCOPED_TRACE(name);
+    const FileCalls calls = [sync_of = sync] {
+      const std::array others{::open("f", O_WRONLY), ::open("f", O_RDWR)};
+      MUST(::fsync(fail_a_sync()) == 0 && ::fsync(::open("f", O_RDWR)) == 0);
+      for (const int other : others) MUST(fails(sync_of(other)) && sync_of(other) >= 0);
+    };
+    EXPECT_THAT(after_failed_sync(calls), ::testing::StartsWith("f=old"));
+  }
+}
+
+TEST_F(FailedSync, BelongsToADescriptionAndNotToItsNumber) {
+  EXPECT_EQ(after_failed_sync([] {
+              const int other = ::open("f", O_RDONLY);
+              const int closed = ::open("f", O_RDONLY);
+              const int earlier_copy = ::dup(other);
+              MUST(::flock(closed, LOCK_EX) == 0);
+              fail_a_sync();
+              MUST(::close(closed) == 0 && ::open("f", O_RDONLY) == closed);
+              MUST(::fsync(closed) == 0 && ::flock(closed, LOCK_EX | LOCK_NB) == 0);
+              const int later_copy = ::dup(other);
+              MUST(::close(other) == 0);
+              MUST(child_succeeds(start_child(".", [=] { MUST(fails(::fsync(later_copy))); })));
+              MUST(::fsync(earlier_copy) == 0);
+            }),
+            "f=old");
+}
+
+TEST_F(FailedSync, IsReportedToAProcessThatHasMadeNoCallYet) {
+  EXPECT_EQ(after_failed_sync([] {
+              const int inherited = ::open("f", O_RDONLY);
+              std::array<int, 2> go{};
+              MUST(::pipe(go.data()) == 0);
+              const pid_t flusher = start_child(".", [&] {
+                char byte = 0;
+                MUST(::close(go[1]) == 0 && ::read(go[0], &byte, 1) == 0);
+                MUST(fails(::fsync(inherited)) && ::fsync(inherited) == 0);
+              });
+              MUST(::close(inherited) == 0);
+              fail_a_sync();
+              MUST(::close(go[1]) == 0 && child_succeeds(flusher));
+            }),
+            "f=old");
+}
+
+TEST_F(FailedSync, LosesNothingUnlessTheOtherDescriptionsHearOfIt) {
+  const auto calls_with = [](int signal) {
+    return [signal] {
+      const int other = ::open("f", O_RDWR);
+      MUST(::fcntl(other, F_SETSIG, signal) == 0);
+      fail_a_sync();
+      MUST(::fsync(other) == 0 && ::fcntl(other, F_GETSIG) == signal);
+    };
+  };
+  EXPECT_EQ(after_failed_sync(calls_with(0), false), "f=new");
+  EXPECT_EQ(after_failed_sync(calls_with(SIGUSR1)), "f=new");  // it cannot be marked
+}
+
+TEST_F(FailedSync, DoesNotUndoALaterMappingOrHole) {
+  EXPECT_EQ(after_failed_sync([] {
+              void* const map = ::mmap(nullptr, 3, PROT_WRITE, MAP_SHARED, fail_a_sync(), 0);
+              *static_cast<char*>(map) = 'f';
+              MUST(::msync(map, 3, MS_SYNC) == 0);
+            }),
+            "f=few");
+  EXPECT_EQ(after_failed_sync([] {
+              const int file = fail_a_sync();
+              MUST(::fallocate(file, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0, 4096) == 0);
+              MUST(::fsync(file) == 0);
+            }),
+            "f=___");
+}
+
+TEST_F(Disk, AShortPwriteUnderOAppendLeavesThePosition) {
+  begin_with("old");
+  folder().fail_calls({.short_by = 1, .limit = std::chrono::minutes(1)});
+  EXPECT_TRUE(child_succeeds(children_.start([] {
+    const int file = ::open("f", O_RDWR | O_APPEND);
+    MUST(::pwrite(file, "new", 3, 0) < 3 && ::lseek(file, 0, SEEK_CUR) == 0);
+  })));
+}
+
+TEST(FolderArchive, TarUnpacksTheSameFolder) {
+  namespace fs = std::filesystem;
+  constexpr std::uint64_t kBeyondOctal = 9ULL << 30U;
+  const ScratchFolder scratch;
+  const std::string own = scratch / "own";
+  const std::string odd = own + "/.hidden/" + std::string(150, 'n') + "\"*:<>?|\n\xff";
+  fs::create_directories(own + "/.hidden");
+  std::ofstream(odd) << std::string(5000, 'x');
+  fs::permissions(odd, fs::perms::owner_all | fs::perms::others_read);
+  fs::create_hard_link(odd, own + "/second name");
+  fs::create_symlink(std::string(200, 't'), own + "/link");
+  ASSERT_EQ(::mkfifo((own + "/pipe").c_str(), S_IRUSR), 0);
+  std::ofstream(own + "/empty").flush();
+  for (const char* const name : {"/ends in data", "/ends in a hole"}) {
+    std::ofstream sparse(own + name);
+    for (std::streamoff i = 1; i <= 30; ++i) sparse.seekp(i * 100'000) << i;
+  }
+  fs::resize_file(own + "/ends in a hole", kBeyondOctal);
+
+  const FolderImage image = DiskModel(own).current();
+  scratch.write("cut.tar", tar_of(image, "cut"));
+  EXPECT_LT(fs::file_size(scratch / "cut.tar"), 1U << 20U);
+  ASSERT_TRUE(child_succeeds(start_child(scratch / ".", [] {
+    ::execlp("tar", "tar", "-xpf", "cut.tar", nullptr);
+    ::_exit(1);
+  })));
+  const FolderImage unpacked = DiskModel(scratch / "cut").current();
+  EXPECT_EQ(unpacked.items.size(), 8U);
+  EXPECT_TRUE(unpacked.has_data_of(image));
+  EXPECT_TRUE(std::ranges::equal(unpacked.items, image.items, [](const auto& a, const auto& b) {
+    return a.kind == b.kind && a.mode == b.mode && a.modified.tv_sec == b.modified.tv_sec;
+  }));
 }
 
 TEST_F(Disk, ZeroesAnUnsyncedAppendOnlyWithinTheLastBlock) {

@@ -37,7 +37,8 @@ TEST(Ext4, TheModelAllowsEveryRealOutcome) {
   LoopDisk& disk = **made;
   const std::string folder = disk.folder() / "idiom";
   WatchedChildren model;
-  const std::vector<FileIdiom> idioms = file_idioms();
+  std::vector<FileIdiom> idioms = file_idioms();
+  for (const FileIdiom& idiom : shifting_idioms()) idioms.push_back(idiom);
   std::size_t exact = 0;
   for (const FileIdiom& idiom : idioms) {
     SCOPED_TRACE(idiom.name);

@@ -1,6 +1,8 @@
 #include "tests/folder/file_idioms.h"
 
 #include <fcntl.h>
+#include <linux/fs.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
@@ -12,21 +14,13 @@
 #include <cstdio>
 #include <string_view>
 #include <thread>
+#include <tuple>
 #include <utility>
-
-// The calls run in a child process, which reports through its exit code.
-#define MUST(condition) must((condition), #condition)
 
 namespace causalcheck {
 namespace {
 
 constexpr std::size_t kBlock = 4096;
-
-void must(bool holds, const char* condition) {
-  if (holds) return;
-  std::perror(condition);
-  ::_exit(1);
-}
 
 int open_or_create(const char* name, int flags = 0) {
   const int file = ::open(name, O_RDWR | O_CREAT | flags, S_IRUSR | S_IWUSR);
@@ -325,7 +319,165 @@ void add_mapping_idioms(std::vector<FileIdiom>& all) {
   }
 }
 
+void add_idioms_of_whole_blocks(std::vector<FileIdiom>& all) {
+  for (const SyncedPut& way : synced_puts()) {
+    if (way.name.ends_with("sync")) continue;  // of the whole file
+    all.push_back({"beside unsynced writes, " + way.name, "f=newao*4091bo*4096", [way] {
+                     const int file = durable_file(std::string(2 * kBlock, 'o'), way.open_flags);
+                     put_at(open_or_create("f"), "a", 3);
+                     put_at(open_or_create("f"), "bc", kBlock - 1);
+                     way.put(file);
+                   }});
+  }
+  all.push_back({"RWF_DSYNC behind unsynced writes", "f=o*4096bo*4094newco*4093", [] {
+                   const int file = durable_file(std::string(3 * kBlock, 'o'));
+                   put_at(file, "ab", kBlock - 1);
+                   put_at(file, "c", 2 * kBlock + 2);
+                   put_new(file, RWF_DSYNC, 2 * kBlock - 1);
+                 }});
+  all.push_back({"RWF_DSYNC in front of an unsynced append", "f=newmore", [] {
+                   const int file = durable_file("old");
+                   put_at(file, "more", 3);
+                   put_new(file, RWF_DSYNC);
+                 }});
+}
+
+// The model reads only what it has seen change in a file of this size.
+constexpr std::size_t kLarge = 1U << 20U;
+
+void add_idioms_of_sizes(std::vector<FileIdiom>& all) {
+  for (const std::string links : {"/proc/self/fd/", "/dev/fd/"}) {
+    all.push_back({"O_TRUNC through " + links, "f=new", [links] {
+                     const int file = durable_file(std::string(kLarge, 'o'));
+                     open_or_create((links + std::to_string(file)).c_str(), O_TRUNC);
+                     put_at(file, "new");
+                     MUST(::fsync(file) == 0);
+                   }});
+    all.push_back({"creation through " + links, "g=", [links] {
+                     const int directory = ::open(".", O_RDONLY);
+                     open_or_create((links + std::to_string(directory) + "/g").c_str());
+                     sync_directory();
+                   }});
+  }
+  all.push_back({"extension by truncate, sync of the directory", "f=old_*4093", [] {
+                   durable_file("old");
+                   MUST(::truncate("f", kBlock) == 0);
+                   sync_directory();
+                 }});
+  all.push_back({"unsynced append that fills a reserved range", "f= mark=", [] {
+                   const int file = durable_file("");
+                   MUST(::fallocate(file, FALLOC_FL_KEEP_SIZE, 0, 3) == 0);
+                   put_at(file, "new");
+                   mark();
+                   sync_directory();
+                 }});
+  all.push_back({"hole in a large file, fsync", "f=_*4096o*1044480", [] {
+                   const int file = durable_file(std::string(kLarge, 'o'));
+                   MUST(::fallocate(file, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0, kBlock) ==
+                        0);
+                   MUST(::fsync(file) == 0);
+                 }});
+  all.push_back({"sendfile from a device, fsync", "f=_*2097152", [] {
+                   const int file = durable_file(std::string(2 * kLarge, 'o'));
+                   const ssize_t sent =
+                       ::sendfile(file, ::open("/dev/zero", O_RDONLY), nullptr, 2 * kLarge);
+                   if (std::cmp_less(sent, 2 * kLarge))
+                     put_at(file, std::string(2 * kLarge, '\0'));  // an older Linux
+                   MUST(::fsync(file) == 0);
+                 }});
+  for (const bool goes_on : {false, true}) {
+    all.push_back(
+        {goes_on ? "truncation of a removed file, and more" : "truncation of a removed file",
+         "f=old", [goes_on] {
+           const int file = durable_file("old");
+           MUST(::unlink("f") == 0 && ::ftruncate(file, 0) == 0);
+           if (goes_on) put_at(file, "x");
+         }});
+  }
+}
+
+void add_idioms_of_other_calls(std::vector<FileIdiom>& all) {
+  for (const bool is_before : {true, false}) {
+    all.push_back({is_before ? "write, syncfs, linkat" : "syncfs, write, linkat",
+                   is_before ? "f=new" : "f=", [is_before] {
+                     const int file = ::open(".", O_RDWR | O_TMPFILE, S_IRUSR | S_IWUSR);
+                     if (is_before) put_at(file, "new");
+                     MUST(::syncfs(file) == 0);
+                     put_at(file, "lost", is_before ? 3 : 0);
+                     link_descriptor(file);
+                     sync_directory();
+                   }});
+  }
+  all.push_back({"named pipes", "kept|", [] {
+                   MUST(::mkfifo("kept", S_IRWXU) == 0);
+                   sync_directory();
+                   MUST(::mkfifo("lost", S_IRWXU) == 0);
+                 }});
+  for (const bool syncs : {true, false}) {
+    all.push_back({syncs ? "RENAME_EXCHANGE, sync of the directory" : "RENAME_EXCHANGE",
+                   syncs ? "f=new g=old" : "f=old g=new", [syncs] {
+                     put_at(open_or_create("g", O_SYNC), "new");
+                     durable_file("old");
+                     MUST(::renameat2(AT_FDCWD, "f", AT_FDCWD, "g", RENAME_EXCHANGE) == 0);
+                     if (syncs) sync_directory();
+                   }});
+  }
+  all.push_back({"sync_file_range", "f=old", [] {
+                   const int file = durable_file("old");
+                   put_at(file, "new");
+                   MUST(::sync_file_range(file, 0, 0,
+                                          SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER) == 0);
+                 }});
+  all.push_back({"F_SETFL, which ignores O_SYNC", "f=old", [] {
+                   const int file = durable_file("old");
+                   MUST(::fcntl(file, F_SETFL, O_SYNC) == 0);
+                   put_at(file, "new");
+                 }});
+  all.push_back({"F_SETFL with O_APPEND, pwrite", "f=o*4096new", [] {
+                   const int file = durable_file(std::string(kBlock, 'o'), O_DSYNC);
+                   MUST(::fcntl(file, F_SETFL, O_APPEND) == 0);
+                   put_at(file, "new");
+                 }});
+  all.push_back({"unknown calls that change nothing", "f=new", [] {
+                   constexpr int kNoFlag = 1 << 30;
+                   const int file = durable_file("old");
+                   std::string bytes = "more";
+                   const iovec whole{bytes.data(), bytes.size()};
+                   MUST(::pwritev2(file, &whole, 1, 0, kNoFlag) < 0);
+                   MUST(::fallocate(file, kNoFlag, 0, kBlock) < 0);
+                   MUST(::ioctl(file, _IO('f', 250)) < 0 && ::ioctl(file, FICLONE, -1) < 0);
+                   put_at(file, "new");
+                   MUST(::fsync(file) == 0);
+                 }});
+}
+
 }  // namespace
+
+std::vector<FileIdiom> shifting_idioms() {
+  const auto shift = [](int mode) {
+    const int file = durable_file(std::string(kBlock, 'a') + "bb");
+    MUST(::fallocate(file, mode, 0, kBlock) == 0);
+    return file;
+  };
+  const ScratchFolder probe;
+  if (!child_succeeds(start_child(probe / ".", [&] { shift(FALLOC_FL_INSERT_RANGE); }))) return {};
+  std::vector<FileIdiom> all;
+  for (const auto& [name, mode, shifted] :
+       {std::tuple("collapse", FALLOC_FL_COLLAPSE_RANGE, "f=bb"),
+        std::tuple("insertion", FALLOC_FL_INSERT_RANGE, "f=_*4096a*4096bb")}) {
+    const auto call = [shift, how = mode] { return shift(how); };
+    all.push_back({name, "f=a*4096bb", call});
+    all.push_back(
+        {name + std::string(", fdatasync"), shifted, [call] { MUST(::fdatasync(call()) == 0); }});
+    all.push_back({name + std::string(", sync of the directory"), shifted, [call] {
+                     put_at(call(), "lost", 3 * kBlock);
+                     sync_directory();
+                   }});
+  }
+  all.push_back({"collapse, RWF_DSYNC", "f=bb_*4094new",
+                 [shift] { put_new(shift(FALLOC_FL_COLLAPSE_RANGE), RWF_DSYNC, kBlock); }});
+  return all;
+}
 
 std::vector<FileIdiom> file_idioms() {
   std::vector<FileIdiom> all;
@@ -333,9 +485,10 @@ std::vector<FileIdiom> file_idioms() {
   add_idioms_of_two_threads(all);
   add_refused_syncs(all);
   add_mapping_idioms(all);
+  add_idioms_of_whole_blocks(all);
+  add_idioms_of_sizes(all);
+  add_idioms_of_other_calls(all);
   return all;
 }
 
 }  // namespace causalcheck
-
-#undef MUST

@@ -15,5 +15,7 @@ struct FileIdiom {
 };
 
 [[nodiscard]] std::vector<FileIdiom> file_idioms();
+/// Those that remove or insert a range. None if the file system of temporary folders cannot.
+[[nodiscard]] std::vector<FileIdiom> shifting_idioms();
 
 }  // namespace causalcheck

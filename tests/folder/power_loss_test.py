@@ -83,7 +83,7 @@ class PowerLoss(FolderTest):
         artifact = self.artifact(self.fuzz(store("Log"), POSIX + " --clients 1", 1))
         self.assertEqual(json.loads((artifact / "plan.json").read_text())["file_system"], "posix")
         self.assertIn("--file-system posix", (artifact / "report.txt").read_text())
-        self.assertTrue((artifact / "folders/cut-1/data/log").is_file())
+        self.assertIn("cut-1/data/log\n", self.sh(f"tar tf {artifact}/folders/cut-1.tar"))
         self.assertRegex(self.sh(f"causalcheck check {artifact}/history.jsonl", 1),
                          r"power-loss \[.*killed.* of log (dropped|lost|zeroed).*\(cut-\d+, strict POSIX\)")
         self.sh(f"causalcheck replay {artifact} --times 1", 1)

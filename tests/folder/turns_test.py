@@ -102,7 +102,7 @@ class Turns(FolderTest):
                 result = self.fuzz(f"'exec:ENGINE_BUG={bug} {built('EXAMPLE_ENGINE')}'",
                                    f"--faults {faults} --env CAUSALCHECK_THREADS=turns", 1, runs=1000, events=100)
                 self.assertIn("the store is started again", (self.artifact(result) / "steps.txt").read_text())
-                self.assertTrue((self.artifact(result) / "folders/cut-1/data").is_dir())
+                self.assertTrue((self.artifact(result) / "folders/cut-1.tar").is_file())
                 self.expect_exact_replay(result)
 
     def test_a_clean_restart_replays_exactly(self) -> None:

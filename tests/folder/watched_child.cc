@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdio>
 #include <filesystem>
 #include <fstream>
 #include <set>
@@ -26,6 +27,12 @@ std::string abbreviated(std::string bytes) {
 
 }  // namespace
 
+void must(bool holds, const char* condition) {
+  if (holds) return;
+  std::perror(condition);
+  ::_exit(1);
+}
+
 pid_t start_child(const std::string& folder, const FileCalls& calls) {
   const pid_t child = ::fork();
   if (child != 0) return child;
@@ -44,8 +51,12 @@ std::string folder_text(const std::string& folder) {
   for (const auto& entry : std::filesystem::recursive_directory_iterator(folder)) {
     const std::string name = entry.path().lexically_relative(folder);
     std::ostringstream content;
-    if (!entry.is_directory()) content << std::ifstream(entry.path(), std::ios::binary).rdbuf();
-    items.insert(name + (entry.is_directory() ? "/" : '=' + abbreviated(content.str())));
+    if (entry.is_directory() || entry.is_fifo()) {
+      items.insert(name + (entry.is_fifo() ? '|' : '/'));
+      continue;
+    }
+    content << std::ifstream(entry.path(), std::ios::binary).rdbuf();
+    items.insert(name + '=' + abbreviated(content.str()));
   }
   std::string text;
   for (const std::string& item : items) text += (text.empty() ? "" : " ") + item;

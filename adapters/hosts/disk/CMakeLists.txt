@@ -4,6 +4,7 @@ causalcheck_add_library(
   SOURCES
     block_map.cc block_map.h
     boot_state.cc boot_state.h
+    call_modes.cc call_modes.h
     disk_model.cc disk_model.h
     disk_log.cc
     disk_node.h
@@ -13,6 +14,7 @@ causalcheck_add_library(
     file_damage.cc file_damage.h
     file_image.cc file_image.h
     file_write.h
+    folder_archive.cc folder_archive.h
     folder_image.cc folder_image.h
     io_errors.cc io_errors.h
     power_cut.cc power_cut.h
@@ -21,6 +23,7 @@ causalcheck_add_library(
     unsynced_writes.cc unsynced_writes.h
     watched_calls.cc watched_calls.h
     watched_folder.cc watched_folder.h
+    write_back_errors.cc write_back_errors.h
   DEPS causalcheck::harness
   PRIVATE_DEPS fmt::fmt)
 

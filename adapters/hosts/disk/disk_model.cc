@@ -41,6 +41,11 @@ bool has_landed(const FileWrite& write, int file) {
 
 }  // namespace
 
+void DiskModel::Change::resize(FileImage& content) const {
+  if (shifted) content = *shifted;
+  content.resize(new_size);
+}
+
 /// Makes the image of the folder from the changes that survive.
 class DiskModel::Rebuilder {
  public:
@@ -76,7 +81,7 @@ class DiskModel::Rebuilder {
     for (const auto& [name, node] : names_of(directory)) {
       if (node == nullptr) continue;
       const auto [first, is_new] = paths_.try_emplace(node.get(), prefix + name);
-      if (is_new || S_ISLNK(node->type)) {
+      if (is_new || S_ISLNK(node->type) || S_ISFIFO(node->type)) {
         image_.items.push_back(item_of(*node, prefix + name));
         if (S_ISDIR(node->type)) add_below(*node, prefix + name + '/');
       } else if (S_ISREG(node->type)) {
@@ -116,11 +121,9 @@ class DiskModel::Rebuilder {
             .modified = status.st_mtim};
     if (S_ISREG(node.type)) {
       item.kind = FolderImage::Kind::kFile;
-      item.content = node.synced;
-      item.content.resize(static_cast<std::uint64_t>(status.st_size));
-      if (!item.content.load(node.file.get(), 0, item.content.size())) {
-        model_.note_blind_spot(node.name + " cannot be read");
-      }
+      item.content = model_.content_now(node);
+    } else if (S_ISFIFO(node.type)) {
+      item.kind = FolderImage::Kind::kPipe;
     } else if (S_ISLNK(node.type)) {
       item.kind = FolderImage::Kind::kSymbolicLink;
       item.target.resize(PATH_MAX);
@@ -137,9 +140,11 @@ class DiskModel::Rebuilder {
       const Change& change = model_.changes_[i];
       if (change.resized.get() != &file || change.synced) continue;
       if (!survives_[i] && !size_kept) size_kept = synced.size();
-      if (!size_kept) synced.resize(change.new_size);
-      // What was written after a truncation has no place without it.
-      if (size_kept && (change.new_size < *size_kept || !cut_.keeps_overwrites)) return synced;
+      if (!size_kept) change.resize(synced);
+      // What was written after a truncation or a shift has no place without it.
+      if (size_kept && (change.new_size < *size_kept || change.shifted || !cut_.keeps_overwrites)) {
+        return synced;
+      }
     }
     if (size_kept) written.resize(*size_kept);
     // The size of a file is in the journal too, behind the changes that came before its growth.
@@ -177,6 +182,7 @@ DiskModel::DiskModel(const std::string& folder, std::string hidden_prefix)
   scan();
   may_change_anything_ = false;
   sync_everything();
+  changed_outside_.reset();  // that was no real sync
   log_.clear();
   logged_ = 0;
   struct stat status {};
@@ -229,6 +235,10 @@ DiskModel::NodePointer DiskModel::open_node(int directory, const std::string& na
   // An older file that was moved or linked into the folder reached the disk long ago.
   if (S_ISREG(node->type) && is_older_than(began_, node->file.get(), status)) {
     read_range(*node, 0, FileImage::kToTheEnd);
+  } else if (S_ISREG(node->type) && changed_outside_) {
+    const auto changed = changed_outside_->find({status.st_dev, status.st_ino});
+    read_range(*node, 0,
+               changed == changed_outside_->end() ? FileImage::kToTheEnd : changed->second);
   }
   known = node;
   return node;
@@ -257,7 +267,28 @@ void DiskModel::catch_up(pid_t thread) {
     touched_.clear();
     may_change_anything_ = false;
   }
+  settle_other_calls(thread);
   settle_writes(thread);
+}
+
+FileImage DiskModel::content_now(const Node& file) {
+  FileImage content = file.synced;
+  if (!content.load(file.file.get())) note_blind_spot(file.name + " cannot be read");
+  return content;
+}
+
+void DiskModel::settle_other_calls(std::optional<pid_t> thread) {
+  std::erase_if(other_calls_, [&](const OtherCall& call) {
+    Node& file = *call.file;
+    file.unsynced.expect_anything();  // another thread may have synced it before the call ran
+    if (call.before && blind_spot_.empty() && !(content_now(file) == *call.before)) {
+      note_blind_spot("the store changes " + file.name + " by " + call.text +
+                      ", which the model of the disk lacks");
+    }
+    if (call.thread != thread) return false;
+    if (call.shifts && std::exchange(file.may_shift, false)) file.expected_size.reset();
+    return true;
+  });
 }
 
 // The writes of `thread` have ended. One whose bytes are not where they were expected was short,
@@ -272,7 +303,15 @@ void DiskModel::settle_writes(std::optional<pid_t> thread) {
     const bool is_there = has_landed(write, pending.file->file.get());
     if (!is_there && thread && pending.thread != *thread) return false;
     const bool is_exact = is_there || write.place == FileWrite::Place::kGiven;
-    sync_range(*pending.file, write.offset, is_exact ? write.length : FileImage::kToTheEnd,
+    Node& file = *pending.file;
+    // Linux writes whole pages of its cache, with whatever else has changed in them.
+    const bool is_cached =
+        !write.is_direct || file.has_cached_writes || mapped_.contains({file.device, file.inode});
+    const std::uint64_t unit = is_cached ? FileImage::kBlockBytes : FileImage::kSectorBytes;
+    const std::uint64_t head = write.offset % unit;
+    const std::uint64_t length = std::min<std::uint64_t>(write.length, INT64_MAX);
+    sync_range(file, write.offset - head,
+               is_exact ? (head + length + unit - 1) / unit * unit : FileImage::kToTheEnd,
                write.sync);
     return is_there || thread.has_value();
   });
@@ -310,17 +349,41 @@ void DiskModel::expect_size(pid_t thread, const NodePointer& file, std::uint64_t
   file->expected_size = size;
 }
 
-void DiskModel::expect_allocation(pid_t thread, const NodePointer& file, std::uint64_t offset,
-                                  std::uint64_t length, bool clears) {
-  expect_size(thread, file, offset + length);
+void DiskModel::expect_allocation(pid_t thread, const NodePointer& file, std::uint64_t size) {
+  expect_size(thread, file, size);
   file->shaped_in = transaction_;
-  file->unsynced.expect_anything();
-  if (clears) file->blocks.release(offset, length);
+}
+
+void DiskModel::expect_rewrite(pid_t thread, const NodePointer& file, std::uint64_t offset,
+                               std::uint64_t length) {
+  expect_growth(file);
+  file->blocks.release(offset, length);
+  file->unsynced.forget_dropped(offset, length);
+  other_calls_.push_back({thread, file});
+}
+
+void DiskModel::expect_shift(pid_t thread, const NodePointer& file, std::uint64_t size) {
+  expect_allocation(thread, file, size);
+  expect_rewrite(thread, file, 0, FileImage::kToTheEnd);
+  other_calls_.back().shifts = file->may_shift = true;
+}
+
+// Most such calls are refused, or only ask something.
+void DiskModel::expect_unknown(pid_t thread, const NodePointer& file, std::string call) {
+  other_calls_.push_back({thread, file, false, content_now(*file), std::move(call)});
+}
+
+void DiskModel::expect_outside(const struct stat& status, std::uint64_t offset) {
+  if (!changed_outside_) return;
+  std::uint64_t& first =
+      changed_outside_->try_emplace({status.st_dev, status.st_ino}, offset).first->second;
+  first = std::min(first, offset);
 }
 
 void DiskModel::expect_write(pid_t thread, const NodePointer& file, FileWrite write) {
   file->blocks.write(write.offset, write.length);
   file->unsynced.expect(thread, write);
+  file->has_cached_writes = file->has_cached_writes || !write.is_direct;
   log({write.sync == SyncKind::kNone ? LoggedCall::Kind::kWrite : LoggedCall::Kind::kSyncedWrite,
        file, file->name, write.offset, write.length});
   if (write.sync == SyncKind::kNone) return;
@@ -350,7 +413,7 @@ void DiskModel::read_range(Node& file, std::uint64_t offset, std::uint64_t lengt
 void DiskModel::sync_range(Node& file, std::uint64_t offset, std::uint64_t length, SyncKind kind) {
   for (Change& change : changes_) {
     if (change.resized.get() != &file || std::exchange(change.synced, true)) continue;
-    file.synced.resize(change.new_size);
+    change.resize(file.synced);
   }
   const std::uint64_t before = file.synced.size();
   file.has_synced_ranges = true;
@@ -362,6 +425,7 @@ void DiskModel::sync_range(Node& file, std::uint64_t offset, std::uint64_t lengt
 void DiskModel::sync(Node& node, SyncKind kind) {
   log({LoggedCall::Kind::kSync, nodes_[{node.device, node.inode}], node.name});
   const std::uint64_t before = node.synced.size();
+  node.has_cached_writes = false;
   const bool changes_unseen = !node.was_named || mapped_.contains({node.device, node.inode});
   if (S_ISREG(node.type) && !node.unsynced.sync(node.file.get(), changes_unseen, node.synced)) {
     note_blind_spot(node.name + " cannot be read: " + last_error_text());
@@ -377,8 +441,10 @@ void DiskModel::sync(Node& node, SyncKind kind) {
   commit_for(node, kind, allocates || node.synced.size() != before);
 }
 
-void DiskModel::expect_mapping(const struct stat& status) {
+void DiskModel::expect_mapping(const struct stat& status, bool may_write) {
   mapped_.emplace(status.st_dev, status.st_ino);
+  const NodePointer file = find(status);
+  if (file != nullptr && may_write) file->unsynced.forget_dropped(0, FileImage::kToTheEnd);
 }
 
 // A mapping may write a dropped block again, and a synchronous write has synced its own.
@@ -407,6 +473,7 @@ void DiskModel::sync_everything() {
   for (const NodePointer& file : files_) sync(*file, SyncKind::kAll);
   for (const NodePointer& file : outsiders_) sync(*file, SyncKind::kAll);
   for (Change& change : changes_) change.synced = true;
+  changed_outside_.emplace();
   commit_journal();
 }
 
@@ -459,6 +526,7 @@ void DiskModel::check_outsiders() {
 
 FolderImage DiskModel::after(const PowerCut& cut, std::vector<std::string>& losses) {
   scan();
+  settle_other_calls(std::nullopt);
   settle_writes(std::nullopt);
   check_outsiders();
   inspected_.clear();

@@ -70,9 +70,17 @@ class DiskModel {
   void expect_change(pid_t thread, const std::vector<Place>& places);
   /// `thread` is about to set the size of `file`.
   void expect_size(pid_t thread, const NodePointer& file, std::uint64_t size);
-  /// `thread` is about to call fallocate on this range, which then holds only zeros if it `clears`.
-  void expect_allocation(pid_t thread, const NodePointer& file, std::uint64_t offset,
-                         std::uint64_t length, bool clears);
+  /// The same by fallocate, which changes the blocks of `file` even if it has that size.
+  void expect_allocation(pid_t thread, const NodePointer& file, std::uint64_t size);
+  /// `thread` is about to give this range other content, without a write call.
+  void expect_rewrite(pid_t thread, const NodePointer& file, std::uint64_t offset,
+                      std::uint64_t length);
+  /// `thread` is about to remove or insert a range. That is one change of metadata.
+  void expect_shift(pid_t thread, const NodePointer& file, std::uint64_t size);
+  /// `thread` is about to make `call`, which the model lacks. It is a blind spot if `file` changes.
+  void expect_unknown(pid_t thread, const NodePointer& file, std::string call);
+  /// The file with this status, which is outside the folder, is about to change from `offset` on.
+  void expect_outside(const struct stat& status, std::uint64_t offset);
   /// `thread` is about to make `write`. A synchronous one becomes durable as soon as any later call
   /// finds its bytes in the file, or else when `thread` makes its next call.
   void expect_write(pid_t thread, const NodePointer& file, FileWrite write);
@@ -81,7 +89,7 @@ class DiskModel {
   /// Whether a synchronous write to `file` may still be running.
   [[nodiscard]] bool is_being_written(const Node& file) const;
   /// The file with this status gets a shared mapping, through which it can change unseen.
-  void expect_mapping(const struct stat& status);
+  void expect_mapping(const struct stat& status, bool may_write);
   void sync(Node& node, SyncKind kind);
   /// A sync of `node` fails, and what calls have written to it since the last one never reaches the
   /// disk. False if there is no such thing, or if it is not certain what that is.
@@ -126,12 +134,23 @@ class DiskModel {
     std::vector<NameEdit> edits{};
     NodePointer resized{};
     std::uint64_t new_size = 0;
-    std::string text{};  // "rename to CURRENT"
+    std::optional<FileImage> shifted{};  // the content of `resized`, if its data have moved
+    std::string text{};                  // "rename to CURRENT"
     bool is_rename = false;
     bool in_journal = false;  // its transaction has been committed
     bool synced = false;      // a sync of its directory, or of the resized file, came after it
     /// The sizes of the files that had grown since their last sync, by Node::number.
     std::map<std::uint64_t, std::uint64_t> sizes{};
+
+    void resize(FileImage& content) const;
+  };
+  /// A call other than a write that may change the data of `file` until `thread` makes another.
+  struct OtherCall {
+    pid_t thread = 0;
+    NodePointer file{};
+    bool shifts = false;
+    std::optional<FileImage> before{};  // the file, if the model lacks this call
+    std::string text{};
   };
   struct SyncedWrite {
     pid_t thread = 0;
@@ -163,6 +182,8 @@ class DiskModel {
   void set_name(Node& node, const std::string& path) const;
   void record(Change change);
   void settle_writes(std::optional<pid_t> thread);
+  void settle_other_calls(std::optional<pid_t> thread);
+  [[nodiscard]] FileImage content_now(const Node& file);
   void commit_for(const Node& file, SyncKind kind, bool has_grown);
   void commit_journal();
   void read_range(Node& file, std::uint64_t offset, std::uint64_t length);
@@ -184,7 +205,11 @@ class DiskModel {
   std::set<NodePointer> resizing_{};  // files whose size may differ from the synced one
   std::uint64_t scans_ = 0;
   std::vector<SyncedWrite> synced_writes_{};
+  std::vector<OtherCall> other_calls_{};
   std::set<std::pair<dev_t, ino_t>> mapped_{};
+  /// After a sync of everything: where the files outside the folder have changed since, at the
+  /// earliest. All before that is durable if one is moved in.
+  std::optional<std::map<std::pair<dev_t, ino_t>, std::uint64_t>> changed_outside_{};
   std::map<std::uint64_t, FolderImage::Item> inspected_{};  // by node, for `alternative`
   std::string blind_spot_{};
   std::deque<LoggedCall> log_{};

@@ -11,7 +11,7 @@
 
 namespace causalcheck {
 
-/// A file, directory or symbolic link of a DiskModel.
+/// A file, directory, symbolic link or named pipe of a DiskModel.
 struct DiskModel::Node {
   FileDescriptor file{};  // keeps it, and its inode number, after its last name is gone
   std::uint64_t number = 0;
@@ -25,12 +25,14 @@ struct DiskModel::Node {
   BlockMap blocks{};
   UnsyncedWrites unsynced{};
   bool has_synced_ranges = false;
+  bool has_cached_writes = false;  // since its last sync, without O_DIRECT
   std::uint64_t shaped_in =
       0;  // the last transaction that created it, or changed its size or blocks
   std::uint64_t linked_in = 0;  // the last one that changed its names; fdatasync ignores it
   std::uint64_t size = 0;       // at the last scan
   std::uint64_t size_now = 0;
   std::optional<std::uint64_t> expected_size{};
+  bool may_shift = false;  // a new size then comes from a range that was removed or inserted
   // Of one outside the folder. A temporary file is moved in before its thread syncs the next one.
   pid_t synced_by = 0;
   bool stays_outside = false;

@@ -11,6 +11,14 @@
 #include "adapters/hosts/disk/disk_node.h"
 
 namespace causalcheck {
+namespace {
+
+/// That counts even if `file` has been removed, since a power loss may undo the removal.
+bool may_lose_synced_data(const DiskModel::Node& file) {
+  return file.expected_size && *file.expected_size < file.synced.size();
+}
+
+}  // namespace
 
 void DiskModel::set_name(Node& node, const std::string& path) const {
   node.name = path.starts_with(hidden_prefix_) ? path.substr(hidden_prefix_.size()) : path;
@@ -34,13 +42,17 @@ void DiskModel::list(const NodePointer& directory, const std::string& prefix, Li
     struct stat status {};
     if (name == "." || name == "..") continue;
     if (::fstatat(own, name.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0) continue;
-    // Sockets and pipes hold no data.
-    if (!S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode) && !S_ISLNK(status.st_mode)) continue;
+    if (S_ISSOCK(status.st_mode)) continue;  // it is of no use without its process
+    if (S_ISCHR(status.st_mode) || S_ISBLK(status.st_mode)) {
+      note_blind_spot(name + " is a device or a whiteout, which a rebuilt folder would lack");
+      continue;
+    }
     NodePointer node = find(status);
     if (node != nullptr) {
       node->size_now = static_cast<std::uint64_t>(status.st_size);
     } else {
-      node = open_node(own, name, O_NOFOLLOW | (S_ISLNK(status.st_mode) ? O_PATH : O_RDONLY));
+      const bool has_data = S_ISREG(status.st_mode) || S_ISDIR(status.st_mode);
+      node = open_node(own, name, O_NOFOLLOW | (has_data ? O_RDONLY : O_PATH));
       if (node == nullptr) continue;
     }
     set_name(*node, prefix + name);
@@ -93,7 +105,14 @@ void DiskModel::scan() {
     directory->listed_in = scans_ + 1;
   }
   ++scans_;
-  record_sizes(files_);
+  std::vector<NodePointer> sized = files_;
+  for (const NodePointer& file : resizing_) {
+    struct stat status {};
+    if (!may_lose_synced_data(*file) || ::fstat(file->file.get(), &status) != 0) continue;
+    file->size_now = static_cast<std::uint64_t>(status.st_size);
+    sized.push_back(file);
+  }
+  record_sizes(std::move(sized));
   record_names(std::move(edits));
   if (!is_expected && !may_change_anything_) {
     note_blind_spot("no watched process made the " + changes_.back().text);
@@ -140,7 +159,8 @@ void DiskModel::scan_touched() {
   std::vector<NodePointer> files;
   std::erase_if(resizing_, [&files](const NodePointer& file) {
     struct stat status {};
-    if (::fstat(file->file.get(), &status) != 0 || status.st_nlink == 0) return true;
+    if (::fstat(file->file.get(), &status) != 0) return true;
+    if (status.st_nlink == 0 && !may_lose_synced_data(*file)) return true;
     file->size_now = static_cast<std::uint64_t>(status.st_size);
     files.push_back(file);
     return file->size_now == file->synced.size() && !file->expected_size;
@@ -157,15 +177,26 @@ void DiskModel::record_sizes(std::vector<NodePointer> files) {
   for (const NodePointer& file : files) {
     const std::uint64_t before = std::exchange(file->size, file->size_now);
     const bool has_shrunk = file->size < before;
-    if (!has_shrunk && (file->size == before || file->expected_size != file->size)) continue;
-    file->expected_size.reset();
+    const bool is_expected = file->expected_size == file->size;
+    if (file->size == before || !(has_shrunk || is_expected || file->may_shift)) continue;
+    if (file->may_shift) {
+      record({.resized = file,
+              .new_size = file->size,
+              .shifted = content_now(*file),
+              .text = (has_shrunk ? "collapse of a range of " : "insertion of a range into ") +
+                      file->name});
+    } else {
+      record({.resized = file,
+              .new_size = file->size,
+              .text = (has_shrunk ? "truncation of " : "extension of ") + file->name});
+    }
+    // Another thread may have appended, before the shift.
+    file->may_shift = file->may_shift && !is_expected;
+    if (!file->may_shift) file->expected_size.reset();
     file->shaped_in = transaction_;
     file->blocks.release(file->size, FileImage::kToTheEnd);
     if (has_shrunk) file->unsynced.expect_anything();
     if (has_shrunk) file->unsynced.truncate(file->size);
-    record({.resized = file,
-            .new_size = file->size,
-            .text = (has_shrunk ? "truncation of " : "extension of ") + file->name});
   }
 }
 

@@ -3,6 +3,7 @@
 #ifdef CAUSALCHECK_HAS_LIBSECCOMP
 
 #include <fcntl.h>
+#include <linux/ioctl.h>
 #include <seccomp.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -64,7 +65,7 @@ constexpr auto kCallLayouts = std::to_array<CallLayout>({
     {.name = "unlink", .kind = CallKindOfFile::kRemove, .path = 0},
     {.name = "unlinkat", .kind = CallKindOfFile::kRemove, .path = 1, .has_directories = true},
     {.name = "rmdir", .kind = CallKindOfFile::kRemove, .path = 0},
-    {.name = "truncate", .kind = CallKindOfFile::kTruncatePath, .path = 0},
+    {.name = "truncate", .kind = CallKindOfFile::kTruncatePath, .path = 0, .length = 1},
     {.name = "ftruncate", .kind = CallKindOfFile::kResize, .file = 0, .length = 1},
     {.name = "fallocate",
      .kind = CallKindOfFile::kAllocate,
@@ -125,6 +126,8 @@ constexpr auto kCallLayouts = std::to_array<CallLayout>({
     {.name = "preadv2", .kind = CallKindOfFile::kRead, .file = 0},
     {.name = "mmap", .kind = CallKindOfFile::kMapShared, .file = 4, .flags = 3},
     {.name = "flock", .kind = CallKindOfFile::kLock, .file = 0},
+    {.name = "ioctl", .kind = CallKindOfFile::kControl, .file = 0, .flags = 1, .address = 2},
+    {.name = "sync_file_range", .kind = CallKindOfFile::kAwaitWriteBack, .file = 0, .flags = 3},
     {.name = "fsync", .kind = CallKindOfFile::kSync, .file = 0},
     {.name = "fdatasync", .kind = CallKindOfFile::kSyncData, .file = 0},
     {.name = "msync", .kind = CallKindOfFile::kSyncMapping, .flags = 2, .length = 1, .address = 0},
@@ -147,6 +150,20 @@ std::vector<scmp_arg_cmp> conditions_of(const CallLayout& layout, bool with_read
     return {{static_cast<unsigned>(layout.address), SCMP_CMP_NE, 0, 0}};
   }
   if (layout.kind == CallKindOfFile::kSyncMapping) return {has_flag(MS_SYNC)};
+  if (layout.kind == CallKindOfFile::kAwaitWriteBack) {
+    return {has_flag(SYNC_FILE_RANGE_WAIT_BEFORE), has_flag(SYNC_FILE_RANGE_WAIT_AFTER)};
+  }
+  if (layout.kind == CallKindOfFile::kControl) {
+    // Every type of request but that of terminals, which has the frequent FIONBIO and FIONREAD.
+    constexpr scmp_datum_t kOfTerminals = scmp_datum_t{'T'} << _IOC_TYPESHIFT;
+    std::vector<scmp_arg_cmp> differs;
+    for (unsigned i = 0; i < _IOC_TYPEBITS; ++i) {
+      const scmp_datum_t bit = scmp_datum_t{1} << (_IOC_TYPESHIFT + i);
+      differs.push_back(
+          {static_cast<unsigned>(layout.flags), SCMP_CMP_MASKED_EQ, bit, bit & ~kOfTerminals});
+    }
+    return differs;
+  }
   if (layout.kind == CallKindOfFile::kMapShared) return {has_flag(MAP_SHARED)};
   if (layout.kind == CallKindOfFile::kRead) return {{0, SCMP_CMP_GT, STDERR_FILENO, 0}};
   if (layout.kind != CallKindOfFile::kOpen || layout.flags == kNoArgument || with_reads) return {};

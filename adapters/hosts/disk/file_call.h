@@ -15,6 +15,8 @@
 
 namespace causalcheck {
 
+inline constexpr int kWriteFlagNoAppend = 0x20;  // RWF_NOAPPEND, of Linux 6.9
+
 /// A system call on files that a watched thread is about to make.
 struct FileCall {
   enum class Kind : std::uint8_t {
@@ -31,6 +33,8 @@ struct FileCall {
     kRead,
     kMapShared,
     kLock,
+    kControl,         // ioctl
+    kAwaitWriteBack,  // sync_file_range, which flushes neither metadata nor the disk's cache
     kSync,
     kSyncData,
     kSyncMapping,
@@ -51,13 +55,14 @@ struct FileCall {
   pid_t thread = 0;
   int file = -1;
   std::vector<Path> paths{};
-  int flags = 0;                           // of an open, pwritev2, fallocate or msync
+  int flags = 0;                           // or the request of an ioctl
   std::optional<std::uint64_t> offset{};   // of a read, a write or fallocate
   std::uint64_t offset_address = 0;        // of that offset, if the call takes a pointer
   std::uint64_t length = 0;                // of a read, write or range; the new size of a file
   std::optional<std::uint64_t> buffers{};  // their number, if a write takes a list
   std::optional<int> source{};             // the descriptor that a write copies from
-  /// Of the bytes, the list of buffers or the source's offset; of a mapping; of a signal's action.
+  /// Of the bytes, the list of buffers or the source's offset; of a mapping; of a signal's action;
+  /// of the argument of an ioctl.
   std::uint64_t address = 0;
   int signal = 0;
   int ipc_key = 0;

@@ -17,6 +17,7 @@ class FileImage {
   /// A file system allocates so many bytes at once.
   static constexpr std::uint64_t kBlockBytes = 4096;
   static constexpr std::uint64_t kToTheEnd = UINT64_MAX;
+  using Block = std::array<char, kBlockBytes>;
 
   [[nodiscard]] std::uint64_t size() const { return size_; }
   [[nodiscard]] std::uint64_t bytes_stored() const { return blocks_.size() * kBlockBytes; }
@@ -38,6 +39,7 @@ class FileImage {
   /// Replaces the sector at `offset`, as far as this image has it, by that of `other`.
   void copy_sector(const FileImage& other, std::uint64_t offset);
 
+  [[nodiscard]] const Block& block(std::uint64_t index) const;
   [[nodiscard]] char at(std::uint64_t offset) const {
     return block(offset / kBlockBytes)[offset % kBlockBytes];
   }
@@ -51,9 +53,6 @@ class FileImage {
   }
 
  private:
-  using Block = std::array<char, kBlockBytes>;
-
-  [[nodiscard]] const Block& block(std::uint64_t index) const;
   void zero(std::uint64_t begin, std::uint64_t end);
 
   std::uint64_t size_ = 0;

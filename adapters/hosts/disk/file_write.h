@@ -22,6 +22,7 @@ struct FileWrite {
   std::uint64_t offset = 0;
   std::uint64_t length = 0;  // at most
   std::string bytes{};       // of a synchronous write; empty if they are not known
+  bool is_direct = false;    // O_DIRECT
 };
 
 }  // namespace causalcheck

@@ -29,6 +29,8 @@ bool create_item(const FolderImage::Item& item, const std::string& folder) {
       return ::symlink(item.target.c_str(), path.c_str()) == 0;
     case FolderImage::Kind::kHardLink:
       return ::link((folder + '/' + item.target).c_str(), path.c_str()) == 0;
+    case FolderImage::Kind::kPipe:
+      return ::mkfifo(path.c_str(), S_IRUSR | S_IWUSR) == 0;
     case FolderImage::Kind::kFile:
       break;
   }

@@ -14,7 +14,7 @@ namespace causalcheck {
 
 /// The content of a folder, in memory.
 struct FolderImage {
-  enum class Kind : std::uint8_t { kDirectory, kFile, kSymbolicLink, kHardLink };
+  enum class Kind : std::uint8_t { kDirectory, kFile, kSymbolicLink, kHardLink, kPipe };
   struct Item {
     std::string path{};  // relative to the folder
     Kind kind = Kind::kFile;
@@ -34,7 +34,7 @@ struct FolderImage {
   [[nodiscard]] std::size_t digest() const;
   /// Creates the items in `folder`, which is empty. Errors: kUnavailable, with the path.
   [[nodiscard]] Result<void> write_to(const std::string& folder) const;
-  /// The same for people to look at: everything belongs to this user, who may also remove it.
+  /// The same without their owners, modes and times.
   [[nodiscard]] Result<void> export_to(const std::string& folder) const;
 };
 

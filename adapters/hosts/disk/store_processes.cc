@@ -10,7 +10,6 @@
 #include <cerrno>
 #include <charconv>
 #include <csignal>
-#include <cstdlib>
 #include <filesystem>
 #include <initializer_list>
 #include <system_error>
@@ -33,8 +32,7 @@ bool can_interrupt(int signal) {
   return signal >= 1 && signal <= kSignalMax && std::ranges::count(others, signal) == 0;
 }
 
-/// Those with `folder` in their environment.
-std::vector<pid_t> processes_told_of(const std::string& folder) {
+std::vector<pid_t> all_processes() {
   std::vector<pid_t> all;
   std::error_code error;
   for (std::filesystem::directory_iterator at("/proc", error), end; !error && at != end;
@@ -42,9 +40,13 @@ std::vector<pid_t> processes_told_of(const std::string& folder) {
     const std::string name = at->path().filename();
     pid_t id = 0;
     if (std::from_chars(name.data(), name.data() + name.size(), id).ec != std::errc()) continue;
-    if (TracedThread(id).environment().find(folder) != std::string::npos) all.push_back(id);
+    all.push_back(id);
   }
   return all;
+}
+
+bool is_told_of(const std::string& folder, pid_t process) {
+  return TracedThread(process).environment().find(folder) != std::string::npos;
 }
 
 std::string target_of(const std::string& link) {
@@ -57,12 +59,12 @@ std::string target_of(const std::string& link) {
 bool keep_to_folder(const std::string& folder) {
   std::error_code error;
   const std::string inside = std::filesystem::canonical(folder, error).string() + '/';
-  const std::vector<pid_t> processes = processes_told_of(folder);
+  std::vector<pid_t> processes = all_processes();
+  std::erase_if(processes, [&folder](pid_t id) { return !is_told_of(folder, id); });
   for (const pid_t id : processes) {
     const TracedThread process(id);
-    for (const std::string& link : process.open_paths()) {
-      const std::string target = target_of(link);
-      const int file = std::atoi(link.substr(link.rfind('/') + 1).c_str());
+    for (const int file : process.descriptors()) {
+      const std::string target = target_of(process.path_of(file));
       if (file <= STDERR_FILENO || target.starts_with(inside)) continue;
       const auto open = process.open_file(file);
       const bool is_written = open && (open->flags & O_ACCMODE) != O_RDONLY &&
@@ -87,12 +89,22 @@ void StoreProcesses::remember(pid_t thread) {
 void StoreProcesses::search(const std::string& folder) {
   std::error_code error;
   const std::string inside = std::filesystem::canonical(folder, error).string() + '/';
-  const auto is_inside = [&inside](const std::string& file) {
-    return (target_of(file) + '/').starts_with(inside);
-  };
-  for (const pid_t id : processes_told_of(folder)) {
-    if (std::ranges::any_of(TracedThread(id).open_paths(), is_inside)) remember(id);
+  for (const pid_t id : all_processes()) {
+    const TracedThread process(id);
+    const auto is_inside = [&](int file) {
+      return (target_of(process.path_of(file)) + '/').starts_with(inside);
+    };
+    const auto about = processes_.empty() ? std::nullopt : process.process();
+    const bool is_ours = (about && processes_.contains(about->parent)) || is_told_of(folder, id);
+    if (is_ours && std::ranges::any_of(process.descriptors(), is_inside)) remember(id);
   }
+}
+
+std::vector<pid_t> StoreProcesses::ids() const {
+  std::vector<pid_t> all;
+  all.reserve(processes_.size());
+  for (const auto& [id, handle] : processes_) all.push_back(id);
+  return all;
 }
 
 Result<void> StoreProcesses::end() {

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "adapters/hosts/disk/file_call.h"
 #include "harness/support/files/file_descriptor.h"
@@ -23,9 +24,10 @@ class StoreProcesses {
  public:
   /// `thread` uses the folder.
   void remember(pid_t thread);
-  /// Remembers unwatched processes: those that have a file of `folder` open and its path in their
-  /// environment. The second condition spares a user's own programs.
+  /// Remembers processes that have made no watched call, but have a file of `folder` open. To spare
+  /// a user's own programs, they need its path in their environment, or a remembered parent.
   void search(const std::string& folder);
+  [[nodiscard]] std::vector<pid_t> ids() const;
   /// Kills them, and waits until their locks are free. Errors: kUnavailable.
   [[nodiscard]] Result<void> end();
 

@@ -25,7 +25,6 @@ namespace {
 
 constexpr std::uint64_t kCopiedWriteBytesMax = 16U << 20U;
 constexpr std::uint64_t kPipeBytesMax = 1U << 20U;
-constexpr int kWriteFlagNoAppend = 0x20;  // RWF_NOAPPEND, of Linux 6.9
 
 /// One entry of /proc/PID/maps or smaps.
 struct MemoryArea {
@@ -105,18 +104,22 @@ std::optional<std::string> TracedThread::text_at(std::uint64_t address) const {
 std::optional<std::string> TracedThread::path_of(const FileCall::Path& path) const {
   const std::optional<std::string> given = text_at(path.address);
   if (!given) return std::nullopt;
+  // In this process, these names would lead to its own descriptors.
+  for (const std::string_view own : {"/proc/self/fd/", "/proc/thread-self/fd/", "/dev/fd/"}) {
+    if (given->starts_with(own)) return proc_ + "/fd/" + given->substr(own.size());
+  }
   if (given->starts_with('/')) return proc_ + "/root" + *given;
   return (path.directory == AT_FDCWD ? proc_ + "/cwd" : path_of(path.directory)) + '/' + *given;
 }
 
-std::vector<std::string> TracedThread::open_paths() const {
-  std::vector<std::string> paths;
+std::vector<int> TracedThread::descriptors() const {
+  std::vector<int> files;
   std::error_code error;
   for (std::filesystem::directory_iterator at(proc_ + "/fd", error), end; !error && at != end;
        at.increment(error)) {
-    paths.push_back(at->path());
+    files.push_back(std::stoi(at->path().filename()));
   }
-  return paths;
+  return files;
 }
 
 std::optional<TracedThread::Process> TracedThread::process() const {
@@ -126,6 +129,7 @@ std::optional<TracedThread::Process> TracedThread::process() const {
   for (std::string line; std::getline(status, line);) {
     const auto value = [&line] { return line.substr(line.find(':') + 1); };
     if (line.starts_with("Tgid:")) process = Process{.id = std::stoi(value())};
+    if (line.starts_with("PPid:") && process) process->parent = std::stoi(value());
     if (line.starts_with("SigCgt:") && process) {
       process->caught_signals = std::stoull(value(), nullptr, kHexadecimal);
     }
@@ -145,6 +149,11 @@ std::optional<TracedThread::OpenFile> TracedThread::open_file(int file) const {
   std::string label;
   if (!(info >> label >> open.position >> label >> std::oct >> open.flags)) return std::nullopt;
   return open;
+}
+
+bool TracedThread::can_sync(int file) const {
+  const std::optional<OpenFile> open = open_file(file);
+  return open && (open->flags & O_PATH) == 0;
 }
 
 bool TracedThread::is_interrupting_handler(std::uint64_t address) const {
@@ -173,7 +182,8 @@ std::optional<FileWrite> TracedThread::write_of(const FileCall& call, std::uint6
   if (given.value_or(0) > INT64_MAX) return std::nullopt;
   FileWrite write{.place = given ? FileWrite::Place::kGiven : FileWrite::Place::kPosition,
                   .offset = given.value_or(open->position),
-                  .length = call.length};
+                  .length = call.length,
+                  .is_direct = (open->flags & O_DIRECT) != 0};
   if ((call.flags & RWF_APPEND) != 0 ||
       ((open->flags & O_APPEND) != 0 && (call.flags & kWriteFlagNoAppend) == 0)) {
     write.place = FileWrite::Place::kEnd;
@@ -191,8 +201,7 @@ std::optional<FileWrite> TracedThread::write_of(const FileCall& call, std::uint6
 }
 
 bool TracedThread::write_part(const FileCall& call, FileWrite write, std::uint64_t bytes) const {
-  const std::optional<OpenFile> open = open_file(call.file);
-  if (!open || call.source || (open->flags & O_DIRECT) != 0) return false;
+  if (call.source || write.is_direct) return false;
   write.sync = SyncKind::kData;  // so that its bytes are copied
   read_buffers(call, write);
   if (write.bytes.size() <= bytes) return false;
@@ -201,10 +210,12 @@ bool TracedThread::write_part(const FileCall& call, FileWrite write, std::uint64
     return std::cmp_equal(
         ::pwrite(own.get(), write.bytes.data(), bytes, static_cast<off_t>(write.offset)), bytes);
   }
-  // The position has to move, so this needs the thread's own open file.
+  if ((call.flags & (RWF_APPEND | kWriteFlagNoAppend)) != 0) return false;
+  // This needs the thread's own open file. Its position moves, but for a pwrite under O_APPEND.
   const FileDescriptor shared = share(call.file);
-  const bool appends_once = (call.flags & RWF_APPEND) != 0;
-  return !appends_once && std::cmp_equal(::write(shared.get(), write.bytes.data(), bytes), bytes);
+  return std::cmp_equal(call.offset ? ::pwrite(shared.get(), write.bytes.data(), bytes, 0)
+                                    : ::write(shared.get(), write.bytes.data(), bytes),
+                        bytes);
 }
 
 bool TracedThread::read_part(const FileCall& call, std::uint64_t offset,
@@ -255,7 +266,10 @@ void TracedThread::read_source(const FileCall& call, FileWrite& write) const {
   const std::optional<OpenFile> open = open_file(*call.source);
   struct stat status {};
   if (!open || ::stat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode)) {
-    write.length = std::min(write.length, kPipeBytesMax);  // reading a pipe would empty it
+    // Reading a pipe would empty it. A device may give any number of bytes.
+    if (!S_ISCHR(status.st_mode) && !S_ISBLK(status.st_mode)) {
+      write.length = std::min(write.length, kPipeBytesMax);
+    }
     return;
   }
   const std::uint64_t from = read_offset(call.address).value_or(open->position);

@@ -21,6 +21,7 @@ class TracedThread {
 
   struct Process {
     pid_t id = 0;
+    pid_t parent = 0;
     std::uint64_t caught_signals = 0;  // signal N is bit N - 1
   };
   struct OpenFile {
@@ -44,16 +45,20 @@ class TracedThread {
   /// A path by which this process reaches the thread's descriptor `file`, or its `path`.
   [[nodiscard]] std::string path_of(int file) const;
   [[nodiscard]] std::optional<std::string> path_of(const FileCall::Path& path) const;
-  /// Such a path for each of its descriptors.
-  [[nodiscard]] std::vector<std::string> open_paths() const;
+  [[nodiscard]] std::vector<int> descriptors() const;
+  /// A descriptor of the same open file description as the thread's `file`. Needs Linux 5.6.
+  [[nodiscard]] FileDescriptor share(int file) const;
 
   /// The C string at `address`, if it is no longer than a path.
   [[nodiscard]] std::optional<std::string> text_at(std::uint64_t address) const;
+  [[nodiscard]] std::size_t read_memory(std::uint64_t address, void* into, std::size_t bytes) const;
   [[nodiscard]] bool write_memory(std::uint64_t address, void* from, std::size_t bytes) const;
 
   [[nodiscard]] std::optional<Process> process() const;
   [[nodiscard]] std::string environment() const;
   [[nodiscard]] std::optional<OpenFile> open_file(int file) const;
+  /// Linux refuses to sync a descriptor that was opened with O_PATH.
+  [[nodiscard]] bool can_sync(int file) const;
   /// Whether the sigaction structure at `address` has a handler and lacks SA_RESTART.
   [[nodiscard]] bool is_interrupting_handler(std::uint64_t address) const;
   /// What `call` writes to its file, which has `size` bytes. None also if it writes nothing, or if
@@ -67,9 +72,6 @@ class TracedThread {
   [[nodiscard]] std::optional<MappingSync> mapping_sync_of(const FileCall& call) const;
 
  private:
-  /// A descriptor that shares its position with the thread's `file`.
-  [[nodiscard]] FileDescriptor share(int file) const;
-  [[nodiscard]] std::size_t read_memory(std::uint64_t address, void* into, std::size_t bytes) const;
   [[nodiscard]] std::optional<std::uint64_t> read_offset(std::uint64_t address) const;
   void read_buffers(const FileCall& call, FileWrite& write) const;
   void read_source(const FileCall& call, FileWrite& write) const;

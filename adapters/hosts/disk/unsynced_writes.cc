@@ -54,6 +54,13 @@ bool UnsyncedWrites::drop(const FileImage& synced) {
   return !written_.empty();
 }
 
+void UnsyncedWrites::forget_dropped(std::uint64_t offset, std::uint64_t length) {
+  std::erase_if(dropped_, [&](const auto& one) {
+    const std::uint64_t begin = one.first * kBlock;
+    return begin + kBlock > offset && begin - std::min(begin, offset) < length;
+  });
+}
+
 void UnsyncedWrites::truncate(std::uint64_t size) {
   // Cutting a file within a block writes that block.
   dropped_.erase(dropped_.lower_bound(size / kBlock), dropped_.end());

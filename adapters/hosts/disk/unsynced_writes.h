@@ -28,6 +28,8 @@ class UnsyncedWrites {
   [[nodiscard]] bool sync(int file, bool is_mapped, FileImage& synced);
   /// A sync has failed when the disk held `synced`. False if there was nothing to drop.
   bool drop(const FileImage& synced);
+  /// The dropped blocks of this range may be written again, by something else than a write call.
+  void forget_dropped(std::uint64_t offset, std::uint64_t length);
   /// The file has been cut to `size`.
   void truncate(std::uint64_t size);
   [[nodiscard]] bool has_dropped() const { return !dropped_.empty(); }

@@ -7,10 +7,13 @@
 #include <sys/statfs.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 #include <system_error>
 #include <utility>
+
+#include "adapters/hosts/disk/call_modes.h"
 
 namespace causalcheck {
 namespace {
@@ -63,6 +66,7 @@ Result<void> WatchedCalls::end_processes() {
   if (const Result<void> ended = processes.end(); ended.has_error()) return ended;
   is_frozen = has_unwatched = writes_synchronously = has_failed_call = false;
   errors.heal();
+  write_backs_ = {};
   const std::optional<HeldWrite> held = std::exchange(held_write, std::nullopt);
   if (held && disk &&
       ::pwrite(held->file.get(), held->write.bytes.data(), held->write.bytes.size(),
@@ -127,12 +131,18 @@ WatchedCalls::Reply WatchedCalls::on_call(const FileCall& call, bool watches_rea
 WatchedCalls::Reply WatchedCalls::on_path(const FileCall& call) {
   disk->catch_up(call.thread);
   const bool changes = call.kind != Kind::kOpen || (call.flags & (O_CREAT | O_TRUNC)) != 0;
+  const bool truncates =
+      call.kind == Kind::kTruncatePath || (call.kind == Kind::kOpen && (call.flags & O_TRUNC) != 0);
+  DiskModel::NodePointer resized;
   std::vector<DiskModel::Place> places;
   for (const FileCall::Path& given : call.paths) {
     const std::optional<std::string> reached = TracedThread(call.thread).path_of(given);
     if (!reached) {  // it may be in the folder
       if (changes) disk->expect_change(call.thread);
       return Reply::run();
+    }
+    if (struct stat status{}; truncates && ::stat(reached->c_str(), &status) == 0) {
+      resized = S_ISREG(status.st_mode) ? disk->find(status) : nullptr;
     }
     std::filesystem::path whole(*reached);
     if (!whole.has_filename()) whole = whole.parent_path();
@@ -142,12 +152,17 @@ WatchedCalls::Reply WatchedCalls::on_path(const FileCall& call) {
       places.emplace_back(std::move(directory), whole.filename().string());
     }
   }
-  if (places.empty()) return Reply::run();
+  if (places.empty()) {
+    // A link outside the folder, or one in /proc, may lead to a file in it.
+    if (resized != nullptr) disk->expect_size(call.thread, resized, call.length);
+    return Reply::run();
+  }
   const std::string& name = places.front().second;
   processes.remember(call.thread);
   if (changes && !admit(call, name)) return Reply::hold();
   if (const auto hit = errors.hit_of(call)) return fail(call, name, *hit);
   if (changes) disk->expect_change(call.thread, places);
+  if (resized != nullptr && call.length > 0) disk->expect_size(call.thread, resized, call.length);
   return Reply::run();
 }
 
@@ -161,87 +176,145 @@ WatchedCalls::Reply WatchedCalls::on_descriptor(const FileCall& call) {
   }
   if (call.kind == Kind::kSyncFileSystem) {
     const bool is_ours = status.st_dev == disk->device() || may_share_file_system(reached, path);
-    return is_ours && can_sync(call) ? sync_everything(call) : Reply::run();
+    return is_ours && thread.can_sync(call.file) ? sync_everything(call) : Reply::run();
   }
   if (!S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode)) return Reply::run();
   disk->catch_up(call.thread);
   const DiskModel::NodePointer node = disk->find(status);
+  const auto size = static_cast<std::uint64_t>(status.st_size);
   switch (call.kind) {
     case Kind::kWrite:
-      return on_write(call, node, static_cast<std::uint64_t>(status.st_size));
+      return on_write(call, node, status);
     case Kind::kSync:
     case Kind::kSyncData:
-      return on_sync(call, node, S_ISREG(status.st_mode));
+      return on_sync(call, node, status);
+    case Kind::kAwaitWriteBack:
+      if (node == nullptr) return Reply::run();
+      return report_write_back(call, DiskModel::name_of(*node)).value_or(Reply::run());
+    case Kind::kControl:
+      if (node != nullptr) on_control(call, node, S_ISREG(status.st_mode));
+      return Reply::run();
     case Kind::kRead:
       if (const auto hit = node == nullptr ? std::nullopt : errors.hit_of(call)) {
-        return fail_read(call, DiskModel::name_of(*node),
-                         static_cast<std::uint64_t>(status.st_size), *hit);
+        return fail_read(call, DiskModel::name_of(*node), size, *hit);
       }
       return Reply::run();
-    case Kind::kMapShared:
-      disk->expect_mapping(status);
+    case Kind::kMapShared: {
+      const auto open = thread.open_file(call.file);
+      disk->expect_mapping(status, !open || (open->flags & O_ACCMODE) != O_RDONLY);
       return Reply::run();
+    }
     case Kind::kLock:
       if (node != nullptr) processes.remember(call.thread);
       return Reply::run();
     default:
-      return node == nullptr ? Reply::run() : on_resize(call, node);
+      if (node != nullptr) return on_resize(call, node, size);
+      disk->expect_outside(status, size);
+      return Reply::run();
   }
 }
 
 WatchedCalls::Reply WatchedCalls::on_resize(const FileCall& call,
-                                            const DiskModel::NodePointer& file) {
+                                            const DiskModel::NodePointer& file,
+                                            std::uint64_t size) {
   if (!admit(call, DiskModel::name_of(*file))) return Reply::hold();
   if (const auto hit = errors.hit_of(call)) return fail(call, DiskModel::name_of(*file), *hit);
-  if (call.kind == Kind::kAllocate) {
-    const bool clears = (call.flags & (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE)) != 0;
-    disk->expect_allocation(call.thread, file, call.offset.value_or(0), call.length, clears);
-  } else {
+  const std::uint64_t offset = call.offset.value_or(0);
+  const auto has_flag = [&call](int flag) { return (call.flags & flag) != 0; };
+  if (call.kind == Kind::kResize) {
     disk->expect_size(call.thread, file, call.length);
+  } else if (const CallMode mode = mode_of(call); mode == CallMode::kUnknown) {
+    disk->expect_unknown(call.thread, file, mode_text(call));
+  } else if (mode == CallMode::kShifts) {
+    disk->expect_shift(call.thread, file,
+                       has_flag(FALLOC_FL_INSERT_RANGE) ? size + call.length : size - call.length);
+  } else {
+    disk->expect_allocation(
+        call.thread, file,
+        has_flag(FALLOC_FL_KEEP_SIZE) ? size : std::max(size, offset + call.length));
+    if (mode == CallMode::kRewrites) disk->expect_rewrite(call.thread, file, offset, call.length);
   }
   return Reply::run();
+}
+
+// A KillPoint does not count it, since that would move the cuts of saved plans.
+void WatchedCalls::on_control(const FileCall& call, const DiskModel::NodePointer& node,
+                              bool is_regular) {
+  const CallMode mode = mode_of(call);
+  if (mode == CallMode::kChangesDurability) {
+    disk->note_blind_spot(
+        fmt::format("the store changes when {} is durable by {}, which the model of the disk lacks",
+                    DiskModel::name_of(*node), mode_text(call)));
+  }
+  if (!is_regular) return;  // a scan finds what it does to names
+  if (mode == CallMode::kRewrites) disk->expect_rewrite(call.thread, node, 0, FileImage::kToTheEnd);
+  if (mode == CallMode::kUnknown) disk->expect_unknown(call.thread, node, mode_text(call));
 }
 
 // In these, `node` is null for a file outside the folder.
 
 WatchedCalls::Reply WatchedCalls::on_write(const FileCall& call, DiskModel::NodePointer node,
-                                           std::uint64_t size) {
+                                           const struct stat& status) {
+  const auto size = static_cast<std::uint64_t>(status.st_size);
   std::optional<FileWrite> write = TracedThread(call.thread).write_of(call, size);
+  const bool syncs = write && write->sync != SyncKind::kNone;
   if (node != nullptr) {
     ++writes;
     disk->expect_growth(node);
-    const bool can_tear = write && !write->bytes.empty() && !disk->is_being_written(*node);
+    const bool is_known = mode_of(call) == CallMode::kPlain;  // or else it may be atomic
+    const bool can_tear =
+        write && is_known && !write->bytes.empty() && !disk->is_being_written(*node);
     writes_synchronously = writes_synchronously || can_tear;
     std::optional<DiskModel::Tearable> tearable;
     if (can_tear) tearable.emplace(DiskModel::Tearable{*node, *write});
-    if (!admit(call, DiskModel::name_of(*node), tearable ? &*tearable : nullptr))
-      return Reply::hold();
+    const std::string& name = DiskModel::name_of(*node);
+    if (!admit(call, name, tearable ? &*tearable : nullptr)) return Reply::hold();
     if (const auto hit = write ? errors.hit_of(call) : std::nullopt) {
-      return fail_write(call, node, size, *std::move(write), *hit);
+      return is_known ? fail_write(call, node, size, *std::move(write), *hit)
+                      : fail(call, name, *hit);
     }
-  } else if (write && write->sync != SyncKind::kNone) {
-    node = follow_outsider(call);
+    if (const auto failed = syncs ? report_write_back(call, name) : std::nullopt) return *failed;
+    if (!is_known) disk->expect_unknown(call.thread, node, mode_text(call));
+  } else if (write) {
+    disk->expect_outside(status, write->offset);
+    if (syncs) node = follow_outsider(call);
   }
   if (node != nullptr && write) disk->expect_write(call.thread, node, *std::move(write));
   return Reply::run();
 }
 
 WatchedCalls::Reply WatchedCalls::on_sync(const FileCall& call, const DiskModel::NodePointer& node,
-                                          bool is_regular) {
+                                          const struct stat& status) {
   const SyncKind kind = call.kind == Kind::kSync ? SyncKind::kAll : SyncKind::kData;
-  if (!can_sync(call)) return Reply::run();
+  if (!TracedThread(call.thread).can_sync(call.file)) return Reply::run();
   if (node == nullptr) {
-    const DiskModel::NodePointer outsider = is_regular ? follow_outsider(call) : nullptr;
+    const auto outsider = S_ISREG(status.st_mode) ? follow_outsider(call) : nullptr;
     if (outsider != nullptr) disk->sync(*outsider, kind);
     return Reply::run();
   }
-  if (!admit(call, DiskModel::name_of(*node))) return Reply::hold();
+  const std::string& name = DiskModel::name_of(*node);
+  if (!admit(call, name)) return Reply::hold();
   if (const auto hit = errors.hit_of(call)) {
-    const bool has_dropped = hit->drops_unsynced && is_regular && disk->drop_unsynced(*node);
-    return fail(call, DiskModel::name_of(*node), *hit, has_dropped);
+    // Without a drop it was the flush that failed, which only this call reports.
+    bool has_dropped = false;
+    if (hit->drops_unsynced && S_ISREG(status.st_mode)) {
+      processes.search(path);  // for those that have only inherited the file
+      has_dropped = write_backs_.fail(call, status, hit->number, processes.ids(),
+                                      [&] { return disk->drop_unsynced(*node); });
+    }
+    static_cast<void>(write_backs_.take(call));  // one error stands for all before it
+    return fail(call, name, *hit, has_dropped);
   }
+  if (const std::optional<Reply> failed = report_write_back(call, name)) return *failed;
   disk->sync(*node, kind);
   return Reply::returning(0);
+}
+
+std::optional<WatchedCalls::Reply> WatchedCalls::report_write_back(const FileCall& call,
+                                                                   const std::string& name) {
+  const int number = write_backs_.take(call);
+  if (number == 0) return std::nullopt;
+  return fail(call, name, {number});
 }
 
 WatchedCalls::Reply WatchedCalls::fail(const FileCall& call, const std::string& name,
@@ -298,13 +371,8 @@ WatchedCalls::Reply WatchedCalls::sync_everything(const FileCall& call) {
   disk->catch_up(call.thread);
   if (!admit(call, "everything")) return Reply::hold();
   disk->sync_everything();
-  return Reply::returning(0);
-}
-
-/// Linux refuses to sync a descriptor that was opened with O_PATH.
-bool WatchedCalls::can_sync(const FileCall& call) {
-  const auto open = TracedThread(call.thread).open_file(call.file);
-  return open && (open->flags & O_PATH) == 0;
+  if (call.kind == Kind::kSyncEverything) return Reply::returning(0);
+  return report_write_back(call, "everything").value_or(Reply::returning(0));
 }
 
 DiskModel::NodePointer WatchedCalls::follow_outsider(const FileCall& call) {
@@ -349,7 +417,9 @@ DiskModel::NodePointer WatchedCalls::open_mapped(pid_t thread,
     return node != nullptr ? node : disk->follow_outsider(thread, range.path, range.name);
   }
   if (range.device != disk->device() && !began_inside) return nullptr;
-  for (const std::string& open : TracedThread(thread).open_paths()) {
+  const TracedThread traced(thread);
+  for (const int file : traced.descriptors()) {
+    const std::string open = traced.path_of(file);
     if (::stat(open.c_str(), &status) != 0 || !S_ISREG(status.st_mode)) continue;
     if (status.st_ino != range.inode) continue;
     if (status.st_dev == range.device || may_share_file_system(open, path)) {

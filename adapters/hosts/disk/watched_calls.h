@@ -1,5 +1,7 @@
 #pragma once
 
+#include <sys/stat.h>
+
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
@@ -16,6 +18,7 @@
 #include "adapters/hosts/disk/store_processes.h"
 #include "adapters/hosts/disk/traced_thread.h"
 #include "adapters/hosts/disk/watched_folder.h"
+#include "adapters/hosts/disk/write_back_errors.h"
 #include "harness/support/files/file_descriptor.h"
 
 namespace causalcheck {
@@ -77,11 +80,16 @@ class WatchedCalls {
   [[nodiscard]] Reply on_call(const FileCall& call, bool watches_reads);
   [[nodiscard]] Reply on_path(const FileCall& call);
   [[nodiscard]] Reply on_descriptor(const FileCall& call);
-  [[nodiscard]] Reply on_resize(const FileCall& call, const DiskModel::NodePointer& file);
+  [[nodiscard]] Reply on_resize(const FileCall& call, const DiskModel::NodePointer& file,
+                                std::uint64_t size);
+  void on_control(const FileCall& call, const DiskModel::NodePointer& node, bool is_regular);
   [[nodiscard]] Reply on_write(const FileCall& call, DiskModel::NodePointer node,
-                               std::uint64_t size);
+                               const struct stat& status);
   [[nodiscard]] Reply on_sync(const FileCall& call, const DiskModel::NodePointer& node,
-                              bool is_regular);
+                              const struct stat& status);
+  /// None unless `call` has to report a write-back that failed in another sync.
+  [[nodiscard]] std::optional<Reply> report_write_back(const FileCall& call,
+                                                       const std::string& name);
   [[nodiscard]] Reply sync_everything(const FileCall& call);
   [[nodiscard]] Reply on_mapping(const FileCall& call);
   [[nodiscard]] Reply fail(const FileCall& call, const std::string& name, const IoErrors::Hit& hit,
@@ -90,7 +98,6 @@ class WatchedCalls {
                                  std::uint64_t size, FileWrite write, const IoErrors::Hit& hit);
   [[nodiscard]] Reply fail_read(const FileCall& call, const std::string& name, std::uint64_t size,
                                 const IoErrors::Hit& hit);
-  [[nodiscard]] static bool can_sync(const FileCall& call);
   [[nodiscard]] DiskModel::NodePointer follow_outsider(const FileCall& call);
   [[nodiscard]] DiskModel::NodePointer open_mapped(pid_t thread,
                                                    const TracedThread::MappedRange& range,
@@ -100,6 +107,7 @@ class WatchedCalls {
                            const DiskModel::Tearable* tearable = nullptr);
   [[nodiscard]] bool reaches_point(const FileCall& call, std::uint32_t counts_as);
 
+  WriteBackErrors write_backs_{};
   // They end first.
   std::unique_ptr<FileCallListener> without_reads_{};
   std::unique_ptr<FileCallListener> with_reads_{};

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "adapters/hosts/disk/boot_state.h"
+#include "adapters/hosts/disk/folder_archive.h"
 #include "checker/error_facts.h"
 #include "checker/judge/failure_cause.h"
 #include "harness/faults/cut_aim.h"
@@ -467,12 +468,13 @@ Datum FolderCuts::power_losses() const {
 Attempt<void> FolderCuts::save_folders(const std::string& artifact) const {
   const std::string place = artifact + "/folders";
   std::error_code ignored;
-  std::filesystem::remove_all(place, ignored);  // of an earlier run; writing below then fails
+  std::filesystem::remove_all(place, ignored);  // of an earlier run
   for (const KeptFolder& kept : kept_) {
-    const std::string path = place + '/' + kept.name;
-    if (const Attempt<void> made = make_folders(path); !made) return made;
-    const Result<void> written = kept.image.export_to(path);
-    if (written.has_error()) return Refusal::because(written.error().text);
+    // An upload of loose files may refuse their names, and loses hidden ones, links and modes.
+    Attempt<void> done = make_folders(place);
+    if (done)
+      done = write_file_atomically(place + '/' + kept.name + ".tar", tar_of(kept.image, kept.name));
+    if (!done) return done;
   }
   const Datum losses = power_losses();
   if (losses.items().empty()) return {};
