@@ -132,14 +132,6 @@ std::string timeout_text(Time time) {
   return ms % 1000 == 0 ? fmt::format("{}s", ms / 1000) : fmt::format("{}ms", ms);
 }
 
-std::string small_programs_line(const CampaignSummary& summary) {
-  const std::uint64_t programs = attempts_at({Aim::Goal::kSmallProgram}, summary);
-  if (programs == 0) return {};
-  return fmt::format("  {:<20} {}, which held calls at {} of the {} that they reached\n",
-                     "small programs", grouped(programs), points_in(summary.coverage.points_held),
-                     counted(points_in(summary.coverage.points_seen), "point"));
-}
-
 }  // namespace
 
 std::vector<Untested> not_tested(const CampaignSummary& summary) {
@@ -192,6 +184,14 @@ std::string not_tested_lines(const CampaignSummary& summary) {
     text += fmt::format("  {:<20} {}\n", "not tested", one.text);
   }
   return text;
+}
+
+std::string small_programs_line(const CampaignSummary& summary) {
+  const std::uint64_t programs = attempts_at({Aim::Goal::kSmallProgram}, summary);
+  if (programs == 0) return {};
+  return fmt::format("  {:<20} {}, which held calls at {} of the {} that they reached\n",
+                     "small programs", grouped(programs), points_in(summary.coverage.points_held),
+                     counted(points_in(summary.coverage.points_seen), "point"));
 }
 
 std::string checked_lines(const CampaignSummary& summary) {

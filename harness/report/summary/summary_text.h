@@ -23,6 +23,9 @@ struct Untested {
 /// The same as indented lines, each beginning with "not tested".
 [[nodiscard]] std::string not_tested_lines(const CampaignSummary& summary);
 
+/// How many small programs ran, and how many points they tried. Empty if none did.
+[[nodiscard]] std::string small_programs_line(const CampaignSummary& summary);
+
 /// Indented lines: the guarantees that could have broken and held, the faults that hit, and what
 /// small programs have tried.
 [[nodiscard]] std::string checked_lines(const CampaignSummary& summary);
