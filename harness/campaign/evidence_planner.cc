@@ -15,6 +15,13 @@ constexpr std::uint64_t kAttemptsAtRequired = 40;
 constexpr std::uint64_t kAttemptsAfterSeeds = 12;
 // Looking costs as much as a fast run, so after so many runs the intervals grow.
 constexpr std::uint64_t kRunsBetweenLooks = 16;
+// So many small programs come first, since their failures are the easiest to read.
+constexpr std::uint64_t kFirstSmallPrograms = 20;
+// A default budget goes on until it has one of these. The bugs that need a fault, a rival and the
+// right point show in one program of a few hundred.
+constexpr std::uint64_t kSmallProgramsMin = 1000;
+constexpr std::uint64_t kSmallStepsMin = 45'000;
+constexpr std::uint64_t kTriesForAPoint = 50;
 
 /// A table gets a cascade only for a claim that its scripts cannot test, such as `causal-memory`.
 bool has_tried_scripts(const MissingEvidence& evidence, const CampaignSummary& summary) {
@@ -75,20 +82,33 @@ std::vector<EvidencePlanner::Candidate> EvidencePlanner::candidates(const Campai
 EvidencePlanner::Step EvidencePlanner::next(std::uint32_t number, AimSupport support, Phase phase,
                                             CampaignSummary& summary) {
   if (!options_.plans_evidence) return {};
-  const Step step = next_for_evidence(number, support, phase, summary);
-  const bool has_budget = phase == Phase::kEarly || phase == Phase::kUnderWay;
-  if (step.aimed_seed || !options_.small_programs || !has_budget || options_.runs == 1 ||
-      (options_.runs && options_.shards > 1))
-    return step;
-  // Steps do not depend on the load, so a campaign with counted runs always makes the same ones.
+  const bool is_early =
+      attempts_at({Aim::Goal::kSmallProgram}, summary) < kFirstSmallPrograms && !options_.runs;
+  const bool wants_small = wants_small_program(phase, summary);
+  const Step step =
+      is_early && wants_small ? Step{} : next_for_evidence(number, support, phase, summary);
+  if (step.aimed_seed || !wants_small) return step;
+  const std::uint64_t made = summary.aimed_runs[Aim{Aim::Goal::kSmallProgram}.name()]++;
+  return {small_program_seed(made * options_.jobs + number, options_.first_seed + options_.shard)};
+}
+
+// Steps do not depend on the load, so a campaign with counted runs always makes the same ones.
+bool EvidencePlanner::wants_small_program(Phase phase, const CampaignSummary& summary) const {
+  if (!options_.small_programs || summary.runs == 0 || phase == Phase::kAfterSeeds) return false;
+  if (options_.runs && (options_.runs == 1 || options_.shards > 1)) return false;
   const Coverage& work = summary.coverage;
-  const std::uint64_t share = options_.runs ? work.other_steps / 2 : 2 * work.other_steps;
-  if (summary.runs == 0 || work.small_steps > share) return step;
-  std::uint64_t& made = summary.aimed_runs[Aim{Aim::Goal::kSmallProgram}.name()];
-  // A program that never runs makes no steps.
-  if (made > work.small_steps) return step;
-  return {
-      small_program_seed(made++ * options_.jobs + number, options_.first_seed + options_.shard)};
+  const std::uint64_t made = attempts_at({Aim::Goal::kSmallProgram}, summary);
+  // A store without gates has no point to stop at.
+  if (made >= kTriesForAPoint && points_in(work.points_seen) == 0) return false;
+  // A program that could not run has made no steps.
+  if (made > work.small_steps) return false;
+  if (made < kFirstSmallPrograms && !options_.runs) return true;
+  if (phase == Phase::kOvertime) {
+    return can_still_hold(summary) && made * options_.jobs < kSmallProgramsMin &&
+           work.small_steps * options_.jobs < kSmallStepsMin;
+  }
+  return options_.runs ? 2 * work.small_steps <= work.other_steps
+                       : work.small_steps <= 2 * work.other_steps;
 }
 
 EvidencePlanner::Step EvidencePlanner::next_for_evidence(std::uint32_t number, AimSupport support,

@@ -58,6 +58,7 @@ class EvidencePlanner {
     std::uint64_t attempts_max = 0;
   };
 
+  [[nodiscard]] bool wants_small_program(Phase phase, const CampaignSummary& summary) const;
   [[nodiscard]] Step next_for_evidence(std::uint32_t number, AimSupport support, Phase phase,
                                        CampaignSummary& summary);
   [[nodiscard]] std::vector<Candidate> candidates(const CampaignSummary& all, AimSupport support,

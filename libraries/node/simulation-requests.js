@@ -117,7 +117,9 @@ class Addresses {
     const path = isOwn && `${sent.path}/`.startsWith(base) ? sent.path.slice(base.length) : sent.path;
     const inHost = isOwn ? host.slice(0, -own.host.length - 1) : /^(.+)\.(s3[.-]|\w+\.r2\.)/.exec(host)?.[1] ?? this.#infer(sent);
     const [bucket, ...rest] = inHost === undefined ? [''] : inHost ? [inHost, path] : path.split('/');
-    return {...sent, bucket, key: decodeURIComponent(rest.join('/'))};
+    // A spread takes several times as long.
+    const {method, query, headers, body, target} = sent;
+    return {method, host, path: sent.path, query, headers, body, target, bucket, key: decodeURIComponent(rest.join('/'))};
   }
 
   /** The bucket that an unknown host names: '' for none, and undefined if that is open and matters. @param {Sent} sent */

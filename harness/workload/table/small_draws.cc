@@ -18,19 +18,25 @@ using Methods = std::vector<const Invocation*>;
 /// The faults that can strike at a hold, each as often as its weight. Those that leave a write's
 /// outcome unknown are the hardest to handle.
 constexpr std::array<std::pair<FaultKind, std::size_t>, 12> kFaultsAtHold{{
-    {FaultKind::kDropAnswer, 4},
+    {FaultKind::kDropAnswer, 7},
     {FaultKind::kReset, 1},
     {FaultKind::kLateRequest, 2},
     {FaultKind::kDuplicate, 1},
     {FaultKind::kDropRequest, 1},
     {FaultKind::kRefuse, 1},
     {FaultKind::kTruncate, 1},
-    {FaultKind::kThrottle, 2},
-    {FaultKind::kConflict, 2},
+    {FaultKind::kThrottle, 3},
+    {FaultKind::kConflict, 1},
     {FaultKind::kStaleList, 1},
     {FaultKind::kRestartClient, 2},
-    {FaultKind::kPause, 4},
+    {FaultKind::kPause, 3},
 }};
+
+/// These matter most if they strike a write.
+constexpr FaultSet kFaultsOfWrites{FaultKind::kDropAnswer,  FaultKind::kReset,
+                                   FaultKind::kLateRequest, FaultKind::kDuplicate,
+                                   FaultKind::kConflict,    FaultKind::kRestartClient,
+                                   FaultKind::kPause};
 
 bool is_maintenance(const Invocation& method) { return method.verb == ApiVerb::kMaintain; }
 bool changes_store(const Invocation& method) {
@@ -46,7 +52,11 @@ class SmallDraws {
   explicit SmallDraws(const ScriptDraws& with) : with_(with), draws_(with.draws) {
     for (const Invocation* const method : with.methods.used()) {
       any_.push_back(method);
-      mostly_writes_.insert(mostly_writes_.end(), changes_store(*method) ? 3 : 1, method);
+      // The result of a conditional write or an update shows if it has taken effect twice.
+      const bool has_result =
+          row_of(method->verb).writes && !row_of(method->verb).returns_nothing();
+      const std::size_t weight = has_result ? 6 : changes_store(*method) ? 3 : 1;
+      mostly_writes_.insert(mostly_writes_.end(), weight, method);
       if (is_maintenance(*method)) maintenance_.push_back(method);
       if (adds_data(*method)) adding_.push_back(method);
     }
@@ -55,10 +65,10 @@ class SmallDraws {
 
   void add() {
     add_setup();
-    const std::optional<FaultKind> fault = draws_.one_in(3) ? std::nullopt : draw_fault();
+    const std::optional<FaultKind> fault = draws_.one_in(4) ? std::nullopt : draw_fault();
     if (!fault && can_overlap() && draws_.one_in(4)) return add_race();
     const std::size_t held = script().size();
-    add_call(draws_.one_in(2) ? any_ : mostly_writes_, "A");
+    add_call(fault && kFaultsOfWrites.contains(*fault) ? mostly_writes_ : any_, "A");
     hold_last_call(fault);
     const bool needs_rival = !fault || fault == FaultKind::kPause;
     if (can_overlap() && (needs_rival || draws_.one_in(2))) {
@@ -120,19 +130,19 @@ class SmallDraws {
     ScriptEntry& entry = script().back();
     ScriptHold& hold = entry.hold.emplace();
     const bool has_storage_calls = with_.menu.offer.has_storage_calls;
-    const bool needs_write = fault == kLateRequest || fault == kDuplicate || fault == kConflict;
+    const bool seeks_write = fault && kFaultsOfWrites.contains(*fault);
     hold.counts_writes = has_storage_calls && changes_store(entry.invocation) &&
-                         (needs_write || !draws_.one_in(fault && fault != kThrottle ? 4 : 2));
+                         (seeks_write ? !draws_.one_in(6) : draws_.one_in(2));
     const std::uint32_t gates = hold.counts_writes  ? draws_.one_of<4>({2, 2, 2, 4})
                                 : has_storage_calls ? draws_.one_of<4>({2, 2, 4, 8})
                                                     : draws_.one_of<4>({4, 8, 16, 48});
     hold.gate = draws_.below(gates);
-    hold.is_after = has_storage_calls && fault != kPause && draws_.one_in(2);
+    hold.is_after = has_storage_calls && fault != kPause && !draws_.one_in(seeks_write ? 4 : 2);
     hold.stops_clock = fault != kPause && draws_.one_in(fault ? 6 : 2);
     if (!fault) return;
     // From 240 on, a lost request or response takes seconds to show.
     entry.faults.push_back({*fault, draws_.below(240)});
-    if (fault != kPause && fault != kRestartClient && fault != kDuplicate && draws_.one_in(2))
+    if (fault != kPause && fault != kRestartClient && fault != kDuplicate && draws_.one_in(3))
       hold.repeats = draws_.one_in(3) ? ScriptHold::Repeats::kAll : ScriptHold::Repeats::kRetries;
   }
 
@@ -144,7 +154,9 @@ class SmallDraws {
         add_call(mostly_writes_, "B");
       return;
     }
-    if (draws_.one_in(2)) add_call(adding_, "B");
+    // A write makes the held call try again, which may be what saves it after a pause.
+    if (draws_.one_in(follows_pause ? 4 : 2)) add_call(adding_, "B");
+    if (follows_pause && draws_.one_in(2)) return add_call(maintenance_, "B");
     for (Methods left = maintenance_; !left.empty();) {
       const Invocation* const way = draws_.pick(left);
       std::erase(left, way);

@@ -252,6 +252,17 @@ void Gatekeeper::decide_fate(const Lane& lane, Gate& gate) {
   fate.second_hold = hello_.max_wait;
 }
 
+// The calls in the span of a held one follow each other, and it waits for them.
+bool Gatekeeper::is_alone(const Lane& lane, std::uint64_t gate) {
+  const auto aimed = lane.request == 0 ? aimed_.end() : aimed_.find(lane.fiber);
+  if (aimed == aimed_.end()) return false;
+  const bool is_held = hold_.state == Hold::State::kHeld;
+  return (is_held || aimed->second.overlaps_nothing() || aimed->second.hold()) &&
+         std::ranges::all_of(program_.gates(), [&](const Gate& one) {
+           return one.report.id == gate || (is_held && one.report.id == hold_.gate);
+         });
+}
+
 void Gatekeeper::open(Lane& lane, Gate& gate) {
   if (hold_.state == Hold::State::kPaused && gate.report.client == hold_.paused_client) {
     gate.held_until = Time::max();
@@ -266,8 +277,6 @@ void Gatekeeper::open(Lane& lane, Gate& gate) {
     runtime_.touch(reads ? Touches::reading(*gate.report.key) : Touches::writing(*gate.report.key));
   }
   const std::uint64_t id = gate.report.id;
-  const auto aimed = lane.request == 0 ? aimed_.end() : aimed_.find(lane.fiber);
-  const bool is_alone = aimed != aimed_.end() && aimed->second.overlaps_nothing();
   const bool is_in_gap = hold_.state == Hold::State::kHeld;
   const bool takes_time = hold_.steps_without_time == 0;
   if (is_in_gap && gate.report.kind == GateReport::Kind::kWrite) {
@@ -277,7 +286,7 @@ void Gatekeeper::open(Lane& lane, Gate& gate) {
   }
   pass_time(takes_time ? std::max(now(), gate.due) : now());  // `gate` may be gone
   // Nobody can tell when a response arrives if clients share nothing else, or nothing else goes on.
-  program_.open(id, hello_.isolated || (is_alone && program_.gates().size() == 1), now());
+  program_.open(id, hello_.isolated || is_alone(lane, id), now());
   if (lane.request != 0) last_foreground_step_ = now();
   if (hold_.state == Hold::State::kAfterEffect && id == hold_.gate)
     enter_hold(Hold::State::kHeld, now() + hello_.max_wait);

@@ -80,6 +80,7 @@ class Gatekeeper {
   void work(Lane& lane);
   void take_turn(Lane& lane);
   void open(Lane& lane, Gate& gate);
+  [[nodiscard]] bool is_alone(const Lane& lane, std::uint64_t gate);
   void decide_fate(const Lane& lane, Gate& gate);
   void enter_hold(Hold::State state, Time until);
   void sit_out_pause();
