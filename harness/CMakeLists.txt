@@ -365,6 +365,8 @@ causalcheck_add_library(
     store/table/user_code.cc store/table/user_code.h
     store/table/watched_store.cc store/table/watched_store.h
 
+    support/current_exception.cc support/current_exception.h
+    support/machine_limits.cc support/machine_limits.h
     support/refusal.h
     support/result.cc support/result.h
     support/scope_end.h

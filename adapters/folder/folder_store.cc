@@ -28,6 +28,7 @@
 #include "harness/store/key_value/key_value_backend.h"
 #include "harness/store/table/api_backend.h"
 #include "harness/store/takes_turns.h"
+#include "harness/support/current_exception.h"
 #include "harness/support/files/files.h"
 
 namespace causalcheck {
@@ -86,8 +87,8 @@ Result<std::unique_ptr<KeyValueStore>> try_to_open(const OpenStore& open,
     Result<std::unique_ptr<KeyValueStore>> store = open(folder);
     if (store.has_error() || *store != nullptr) return store;
     return Error(ErrorCode::kRejected, "the function that opens the store returned null");
-  } catch (const std::exception& error) {
-    return Error(ErrorCode::kRejected, error.what());
+  } catch (...) {
+    return Error(ErrorCode::kRejected, text_of_current_exception());
   }
 }
 
@@ -154,8 +155,14 @@ void serve_streams(int answers, const ServeStreams& serve) {
   AnswerBuffer answer_buffer(STDIN_FILENO);
   std::istream in(&request_buffer);
   std::ostream out(&answer_buffer);
-  const Attempt<void> served = serve(folder, in, out);
-  if (!served) end_child(EXIT_FAILURE, served.error().text);
+  try {
+    const Attempt<void> served = serve(folder, in, out);
+    if (!served) end_child(EXIT_FAILURE, served.error().text);
+  } catch (const std::exception&) {
+    throw;
+  } catch (...) {  // the test framework would not name it
+    end_child(EXIT_FAILURE, text_of_current_exception());
+  }
 }
 
 [[noreturn]] void serve_process(int answers, const ServeStreams& serve) {

@@ -7,12 +7,12 @@
 #include <array>
 #include <chrono>
 #include <nlohmann/json.hpp>
-#include <thread>
 #include <utility>
 
 #include "harness/campaign/artifacts.h"
 #include "harness/formats/json/json_codec.h"
 #include "harness/support/files/files.h"
+#include "harness/support/machine_limits.h"
 #include "harness/support/text/words.h"
 #include "harness/support/version.h"
 
@@ -34,8 +34,7 @@ std::string machine_kind() {
   utsname system{};
   const bool known = ::uname(&system) == 0;
   return fmt::format("{} {}, {}", known ? system.sysname : "unknown system",
-                     known ? system.machine : "",
-                     counted(std::thread::hardware_concurrency(), "processor"));
+                     known ? system.machine : "", counted(usable_processors(), "processor"));
 }
 
 }  // namespace

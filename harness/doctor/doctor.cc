@@ -8,6 +8,7 @@
 
 #include "harness/doctor/checks.h"
 #include "harness/doctor/examined_backend.h"
+#include "harness/support/current_exception.h"
 
 namespace causalcheck {
 
@@ -65,8 +66,8 @@ CheckResult run_check(const DoctorCheck& check, const MakeBackend& make,
   } catch (const AdapterMisuse& misuse) {
     failed(misuse.what());
     result.broke_down = true;
-  } catch (const std::exception& error) {
-    failed(std::string("it threw: ") + error.what());
+  } catch (...) {
+    failed("it threw: " + text_of_current_exception());
   }
   if (!examined) return result;
   // Checks of powers take it down themselves.

@@ -14,6 +14,7 @@
 #include "harness/doctor/examined_backend.h"
 #include "harness/run/fresh_name.h"
 #include "harness/run/record/checked_session.h"
+#include "harness/support/current_exception.h"
 #include "harness/support/text/words.h"
 
 namespace causalcheck {
@@ -38,8 +39,8 @@ std::unique_ptr<Backend> second_backend(ExaminedBackend& examined) {
     problem = examined.said(done.error());
   } catch (const CheckFailed& failed) {
     problem = failed.came;
-  } catch (const std::exception& error) {
-    problem = error.what();
+  } catch (...) {
+    problem = text_of_current_exception();
   }
   // The first one did start and was reset, so the second one met what the first one holds.
   throw CheckSkipped{

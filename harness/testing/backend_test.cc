@@ -30,6 +30,7 @@
 #include "harness/search/small_first.h"
 #include "harness/store/simulated.h"
 #include "harness/store/takes_turns.h"
+#include "harness/support/current_exception.h"
 #include "harness/support/files/file_name.h"
 #include "harness/support/files/files.h"
 #include "harness/support/text/words.h"
@@ -101,7 +102,7 @@ CampaignOptions campaign_of(const BackendMaker& make, const BackendTestOptions& 
   campaign.plan.topics = std::max(options.topics, 1U);
   campaign.plan.events = options.events;
   campaign.plan.pipeline = options.pipeline;
-  campaign.make_backend = make;
+  campaign.make_backend = [make] { return with_standard_exceptions(make); };
   campaign.first_seed = options.seed;
   if (options.runs > 0) campaign.runs = options.runs;
   campaign.time = options.time;
@@ -210,7 +211,8 @@ BackendTestResult replay(const std::string& folder, const BackendMaker& make,
                     "test with --gtest_filter",
                     folder, plan->plan.backend, name.name));
   }
-  Result<std::unique_ptr<Backend>> backend = maker_for(plan->plan.environment, make)();
+  Result<std::unique_ptr<Backend>> backend =
+      with_standard_exceptions([&] { return maker_for(plan->plan.environment, make)(); });
   if (!backend) return no_verdict("the backend could not be made: " + backend.error().text);
   RunnerOptions runner_options;
   runner_options.settings = options.settings;

@@ -13,6 +13,7 @@
 #include "harness/run/run.h"
 #include "harness/store/backend_powers.h"
 #include "harness/store/offers_api.h"
+#include "harness/support/current_exception.h"
 #include "harness/support/text/words.h"
 #include "harness/testing/table_plans.h"
 
@@ -43,7 +44,7 @@ PlanRun run_script_like(const Plan& like, const Datum& offer, Runner& runner) {
 }  // namespace
 
 PlanRun run_plan(const BackendMaker& make, const Plan& plan) {
-  Result<std::unique_ptr<Backend>> backend = make();
+  Result<std::unique_ptr<Backend>> backend = with_standard_exceptions(make);
   if (!backend) throw std::runtime_error("the backend could not be made: " + backend.error().text);
   const OffersApi* const table = powers_of(**backend).api;
   Runner runner(*std::move(backend), RunnerOptions{});

@@ -3,6 +3,7 @@ causalcheck_add_tests(NAME harness_tests SANITIZED
     backend_url_test.cc
     files_test.cc
     late_listing_test.cc
+    machine_limits_test.cc
     path_escape_test.cc
     result_test.cc
     secrets_test.cc

@@ -34,6 +34,7 @@
 #include "harness/formats/json/json_codec.h"
 #include "harness/formats/json/json_datum.h"
 #include "harness/formats/json/json_text.h"
+#include "harness/support/current_exception.h"
 #include "harness/workload/plan/split_mix.h"
 #include "harness/workload/table/arguments.h"
 
@@ -447,8 +448,9 @@ Attempt<void> serve_in_turns(const ThreadLibrary::Open& open, const ThreadLibrar
         new TurnServer(open, close, declared, is_search, out);  // its threads never end
     for (std::string line; std::getline(in, line) && server->take(line);) {
     }
-  } catch (const std::exception& error) {
-    return Refusal::because(fmt::format("threads cannot take turns: {}", error.what()));
+  } catch (...) {
+    return Refusal::because(
+        fmt::format("threads cannot take turns: {}", text_of_current_exception()));
   }
   return {};
 }

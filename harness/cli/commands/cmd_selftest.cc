@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <memory>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "fixtures/bugs/planted_bug.h"
@@ -15,6 +14,7 @@
 #include "harness/cli/output.h"
 #include "harness/cli/print/selftest_text.h"
 #include "harness/cli/progress.h"
+#include "harness/support/machine_limits.h"
 #include "harness/support/text/nearest_word.h"
 #include "harness/support/text/words.h"
 
@@ -65,8 +65,7 @@ ExitCode run_selftest(const SelftestArguments& arguments) {
   options.shrinks = arguments.shrinks;
   options.is_quick = arguments.is_quick;
   options.twin_runs = arguments.twin_runs;
-  options.jobs =
-      arguments.jobs > 0 ? arguments.jobs : std::max(1U, std::thread::hardware_concurrency());
+  options.jobs = arguments.jobs > 0 ? arguments.jobs : usable_processors();
   options.stop = &interrupt.requested();
   SelftestResult result;
   {

@@ -1,14 +1,11 @@
 #include "harness/cli/options/room_to_judge.h"
 
 #include <fmt/format.h>
-#include <sys/resource.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cstdint>
-#include <fstream>
-#include <limits>
-#include <string>
+
+#include "harness/support/machine_limits.h"
 
 namespace causalcheck::cli {
 namespace {
@@ -23,29 +20,11 @@ std::uint64_t needed(const History& history) {
   return history.messages.size() * (kMessage + 2 * row) + history.operations.size() * kOperation;
 }
 
-/// What the system can still give to this process, in bytes.
-std::uint64_t available() {
-  std::uint64_t least = std::numeric_limits<std::uint64_t>::max();
-  std::ifstream memory("/proc/meminfo");
-  for (std::string name; memory >> name; memory.ignore(80, '\n')) {
-    std::uint64_t kilobytes = 0;
-    if (name == "MemAvailable:" && memory >> kilobytes) least = kilobytes * 1024;
-  }
-  rlimit limit{};
-  std::uint64_t pages = 0;
-  if (getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY &&
-      std::ifstream("/proc/self/statm") >> pages) {
-    const std::uint64_t taken = pages * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
-    least = std::min(least, limit.rlim_cur - std::min<std::uint64_t>(limit.rlim_cur, taken));
-  }
-  return least;
-}
-
 }  // namespace
 
 std::optional<Refusal> no_room_to_judge(const History& history) {
   const std::uint64_t needs = needed(history);
-  const std::uint64_t has = available();
+  const std::uint64_t has = usable_memory();
   if (needs <= has) return std::nullopt;
   constexpr std::uint64_t kMega = 1024 * 1024;
   return Refusal::because(

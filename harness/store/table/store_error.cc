@@ -1,9 +1,6 @@
 #include "harness/store/table/store_error.h"
 
-#include <cxxabi.h>
-
 #include <algorithm>
-#include <boost/core/demangle.hpp>
 #include <boost/system/system_error.hpp>
 #include <cctype>
 #include <memory>
@@ -13,19 +10,11 @@
 #include "checker/judge/failure_cause.h"
 #include "checker/model/error_class.h"
 #include "checker/visible.h"
+#include "harness/support/current_exception.h"
 #include "harness/support/secrets.h"
 
 namespace causalcheck {
 namespace {
-
-/// Without the wrapper that std::throw_with_nested adds.
-std::string type_of_current_exception() {
-  constexpr std::string_view kWrapper = "std::_Nested_exception<";
-  const std::string name = boost::core::demangle(abi::__cxa_current_exception_type()->name());
-  return name.starts_with(kWrapper)
-             ? name.substr(kWrapper.size(), name.size() - kWrapper.size() - 1)
-             : name;
-}
 
 void add_errno_of(const std::error_code& code, ErrorFacts& facts) {
   const std::error_condition condition = code.default_error_condition();

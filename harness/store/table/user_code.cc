@@ -1,6 +1,5 @@
 #include "harness/store/table/user_code.h"
 
-#include <cxxabi.h>
 #include <fmt/format.h>
 
 #include <atomic>
@@ -18,6 +17,7 @@
 #include "harness/store/table/call_stack.h"
 #include "harness/store/table/quiet_mutex.h"
 #include "harness/store/table/store_error.h"
+#include "harness/support/current_exception.h"
 
 namespace causalcheck {
 namespace {
@@ -73,7 +73,7 @@ class AssertionScope {
 };
 
 /// Known failures match on this text, so it names only these types.
-std::string text_of_current_exception() {
+std::string text_with_standard_type() {
   try {
     throw;
   } catch (const std::out_of_range& error) {
@@ -82,23 +82,13 @@ std::string text_of_current_exception() {
     return std::string("std::bad_optional_access: ") + error.what();
   } catch (const std::bad_variant_access& error) {
     return std::string("std::bad_variant_access: ") + error.what();
-  } catch (const std::exception& error) {
-    return error.what();
-  } catch (const char* const text) {
-    return text == nullptr ? "a null pointer" : text;
-  } catch (const std::string& text) {
-    return text;
-#ifdef __GLIBCXX__
-  } catch (const abi::__forced_unwind&) {
-    throw;  // the thread is being cancelled
-#endif
   } catch (...) {
-    return "an exception that is not a std::exception";
+    return text_of_current_exception();
   }
 }
 
 ApiReply reply_of_current_exception() {
-  std::string text = text_of_current_exception();
+  std::string text = text_with_standard_type();
   ErrorFacts facts = facts_of_exception(std::current_exception());
   facts.stack = std::exchange(stack_of_last_throw(), {}).user_frames();
   return error_reply(std::move(text), std::move(facts));

@@ -8,7 +8,6 @@
 #include <cstdlib>
 #include <fstream>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "checker/model/table_offer.h"
@@ -21,6 +20,7 @@
 #include "harness/store/offers_api.h"
 #include "harness/store/owns_cluster.h"
 #include "harness/store/owns_folder.h"
+#include "harness/support/machine_limits.h"
 #include "harness/workload/plan/long_fault.h"
 
 namespace causalcheck::cli {
@@ -73,7 +73,9 @@ std::uint32_t idle_processors() {
   }
   std::ranges::sort(runnable);
   const int others = std::max(0, runnable[runnable.size() / 2] - 1);
-  return static_cast<std::uint32_t>(std::max(0, CPU_COUNT(&allowed) - others));
+  // The others share the machine with us, and not our quota.
+  return std::min(usable_processors(),
+                  static_cast<std::uint32_t>(std::max(0, CPU_COUNT(&allowed) - others)));
 }
 
 /// How many nodes `backend` has, if they run in real time. Otherwise 0.
@@ -143,8 +145,8 @@ void use_idle_processors(const FuzzArguments& a, Backend& backend, CampaignOptio
   if (a.jobs_given || options.runs || !options.time || !a.history.empty()) return;
   if (const std::uint32_t nodes = real_time_nodes(backend); nodes > 0) {
     constexpr std::uint32_t kNodesOfAProcessor = 16;  // they mostly wait
-    options.jobs = std::clamp(kNodesOfAProcessor * std::thread::hardware_concurrency() / nodes, 2U,
-                              kDefaultJobsMax);
+    options.jobs =
+        std::clamp(kNodesOfAProcessor * usable_processors() / nodes, 2U, kDefaultJobsMax);
     return;
   }
   const auto* const cluster = dynamic_cast<const OwnsCluster*>(&backend);
