@@ -208,7 +208,7 @@ void HostedStore::expect_holds(const Explore& explore) {
   }
   testing_detail::report({.runs = outcome.runs, .command = result.command}, {}, file_, line_);
   if (outcome.warning.empty()) return;
-  fmt::print(stderr, "{}:{}: warning: {}", file_, line_, outcome.warning);
+  print_to_stderr(fmt::format("{}:{}: warning: {}", file_, line_, outcome.warning));
   ::testing::Test::RecordProperty("causalcheck_warning", outcome.warning);
   if (in_github_actions()) {
     fmt::print("{}", annotation(AnnotationLevel::kWarning, test_->named.name, outcome.warning,
@@ -222,7 +222,7 @@ void HostedStore::report_rest() {
   if (!has_failed_ && !other.empty()) fail_with(other);
   if (spare_ && spare_->crash() && spare_->crash()->has_lost_threads) continue_in_new_process();
   if (const auto reason = test_->named.runner->skip(); reason && !has_failed_)
-    GTEST_SKIP() << *reason;
+    GTEST_SKIP() << without_ci_commands(*reason);
 }
 
 std::string HostedStore::take_other_failure() {

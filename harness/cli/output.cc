@@ -7,6 +7,7 @@
 #include <string>
 
 #include "harness/cli/print/json/json_object.h"
+#include "harness/report/annotation.h"
 #include "harness/support/files/files.h"
 #include "harness/support/secrets.h"
 
@@ -38,16 +39,17 @@ std::string lost_output() {
 }  // namespace
 
 void print(std::string_view text) {
-  if (standard_output.file_flag.empty()) {
-    write(text);
-  } else {
-    std::fwrite(text.data(), 1, text.size(), stderr);
-  }
+  if (!standard_output.file_flag.empty()) return print_to_stderr(text);
+  write(without_ci_commands(text, standard_output.json));
+}
+
+void print_annotations(std::string_view lines) {
+  if (standard_output.file_flag.empty() && !standard_output.json) return write(lines);
+  std::fwrite(lines.data(), 1, lines.size(), stderr);
 }
 
 void complain(std::string_view text) {
-  const std::string line = "causalcheck: " + std::string(text) + "\n";
-  std::fwrite(line.data(), 1, line.size(), stderr);
+  print_to_stderr("causalcheck: " + std::string(text) + '\n');
 }
 
 ExitCode refuse(std::string_view text, ExitCode code) {

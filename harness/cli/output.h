@@ -13,8 +13,11 @@ class App;
 namespace causalcheck::cli {
 
 /// Writes results to standard output, or to standard error where a file was sent to standard
-/// output. What cannot be written is noticed by `finish_output`.
+/// output. What cannot be written is noticed by `finish_output`. No CI runner obeys the text.
 void print(std::string_view text);
+
+/// Writes our own commands for a CI runner.
+void print_annotations(std::string_view lines);
 
 /// Writes one line to standard error: "causalcheck: TEXT".
 void complain(std::string_view text);

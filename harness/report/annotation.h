@@ -22,4 +22,13 @@ struct SourcePlace {
 [[nodiscard]] std::string annotation(AnnotationLevel level, std::string_view title,
                                      std::string_view message, const SourcePlace& place = {});
 
+/// `text` with a backslash in all that a CI runner would obey: "\::error::x" at the start of a
+/// line, and "##\[error]x" anywhere. All output that may quote a store goes through this, also
+/// outside CI, because a container of a job does not have the job's variables. JSON keeps its
+/// meaning.
+[[nodiscard]] std::string without_ci_commands(std::string_view text, bool is_json = false);
+
+/// Writes `text` to standard error, without CI commands.
+void print_to_stderr(std::string_view text);
+
 }  // namespace causalcheck

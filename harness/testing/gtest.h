@@ -32,7 +32,7 @@ inline std::string start_directory() {
 }
 
 inline void say(const std::string& text) {
-  std::printf("%s\n", text.c_str());
+  std::printf("%s\n", without_ci_commands(text).c_str());
   std::fflush(stdout);
 }
 
@@ -42,7 +42,7 @@ inline void report(const BackendTestResult& result, const BackendTestName& name,
   ::testing::Test::RecordProperty("causalcheck_runs", std::to_string(result.runs));
   ::testing::Test::RecordProperty("causalcheck_again", result.command);
   for (const std::string& failure : result.failures) {
-    ADD_FAILURE_AT(file, line) << failure;
+    ADD_FAILURE_AT(file, line) << without_ci_commands(failure);
     if (!in_github_actions()) continue;
     std::fputs(annotation(AnnotationLevel::kError, name.name, failure, {file, line}).c_str(),
                stdout);
@@ -87,7 +87,7 @@ inline void expect_conforms(const BackendMaker& make, const char* file, int line
   const auto root = texts.begin() + static_cast<std::ptrdiff_t>(first);
   std::rotate(texts.begin(), root, root + 1);
   if (texts.size() > 1) texts[0] += "\nFix this one first: it may be the cause of the others.";
-  for (const std::string& text : texts) ADD_FAILURE_AT(file, line) << text;
+  for (const std::string& text : texts) ADD_FAILURE_AT(file, line) << without_ci_commands(text);
 }
 
 }  // namespace causalcheck::testing_detail
@@ -102,7 +102,7 @@ void expect_replay_holds(const std::string& folder, const std::string& test, Mak
   const BackendMaker maker =
       backend_maker(make, options.execution.value_or(Execution::kDeterministic));
   const BackendTestResult result = replay_saved_run(folder, maker, options, {test});
-  for (const std::string& failure : result.failures) ADD_FAILURE() << failure;
+  for (const std::string& failure : result.failures) ADD_FAILURE() << without_ci_commands(failure);
 }
 
 }  // namespace causalcheck

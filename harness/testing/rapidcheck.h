@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "harness/report/annotation.h"
 #include "harness/testing/gtest.h"
 #include "harness/testing/plan_run.h"
 #include "harness/workload/plan/plan.h"
@@ -81,7 +82,7 @@ void check_property(const Property& property, const PropertyExtent& defaults = {
   const std::string failure =
       test_property(current_test().name, start_directory(), defaults.seed.value_or(params.seed),
                     defaults.runs.value_or(params.maxSuccess), checker_of(property));
-  if (!failure.empty()) FAIL() << failure;
+  if (!failure.empty()) FAIL() << without_ci_commands(failure);
 }
 
 }  // namespace causalcheck::testing_detail

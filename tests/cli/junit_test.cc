@@ -277,6 +277,15 @@ TEST(Annotations, ThereAreNoneWhenItHolds) {
   EXPECT_THAT(campaign_to_annotations(options, run_campaign(options)), IsEmpty());
 }
 
+TEST(Annotations, AreTheOnlyCommands) {
+  EXPECT_EQ(without_ci_commands("::error::a\n \t::debug x::b\r\u00a0::group::c ##[d] ##vso[e]"),
+            "\\::error::a\n \t\\::debug x::b\r\u00a0\\::group::c ##\\[d] ##vso\\[e]");
+  const std::string harmless = "a ::error::b\n::1 is ::ffff\n::close failed\nstd::map #[x]";
+  EXPECT_EQ(without_ci_commands(harmless), harmless);
+  EXPECT_EQ(without_ci_commands(R"("##[a]")", true), R"("##\u005ba]")");
+  EXPECT_EQ(annotation(AnnotationLevel::kError, "t", "##[a]"), "::error title=t::##\\[a]\n");
+}
+
 TEST(Annotations, NameTheLineOfASourceFile) {
   EXPECT_EQ(annotation(AnnotationLevel::kError, "a: b", "100%\nyes", {"x,y.cc", 12}),
             "::error file=x%2Cy.cc,line=12,title=a%3A b::100%25%0Ayes\n");

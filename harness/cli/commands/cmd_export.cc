@@ -45,11 +45,7 @@ ExitCode run_export(const ExportArguments& arguments) {
   history.declared = apply(judging->settings, history.declared);
   const Attempt<std::string> text = exported(history, arguments.format);
   if (!text) return refuse(arguments.path + ": " + text.error().text);
-  if (arguments.out.empty()) {
-    print(*text);
-    return ExitCode::kHolds;
-  }
-  const Attempt<void> written = write_output(arguments.out, *text);
+  const Attempt<void> written = write_output(arguments.out.empty() ? "-" : arguments.out, *text);
   return written ? ExitCode::kHolds : refuse(written.error().text, ExitCode::kInternal);
 }
 

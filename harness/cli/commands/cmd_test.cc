@@ -18,6 +18,7 @@
 #include "harness/cli/options/backend_of.h"
 #include "harness/cli/output.h"
 #include "harness/cli/parent_watch.h"
+#include "harness/report/annotation.h"
 #include "harness/search/search_text.h"
 #include "harness/search/small_first.h"
 #include "harness/support/secrets.h"
@@ -148,7 +149,7 @@ ExitCode run_test(const TestArguments& a) {
   // The failure itself may be why a later process skips.
   if (outcome.verdict != Verdict::kBreaks && prints_skip(test)) return ExitCode::kSkipped;
   print(outcome.message + searched);
-  fmt::print(stderr, "{}", outcome.warning);
+  print_to_stderr(outcome.warning);
   return exit_code_of_test(outcome, interrupt.requested());
 }
 

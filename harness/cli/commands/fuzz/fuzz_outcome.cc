@@ -136,12 +136,7 @@ void print_failed(const FuzzArguments& a, const CampaignOptions& options,
 Attempt<void> tell_ci(const FuzzArguments& a, const CampaignOptions& options,
                       const FuzzOutcome& outcome) {
   if (in_github_actions()) {
-    const std::string lines = campaign_to_annotations(options, outcome.campaign, outcome.corpus);
-    if (a.json) {
-      std::fputs(lines.c_str(), stderr);
-    } else {
-      print(lines);
-    }
+    print_annotations(campaign_to_annotations(options, outcome.campaign, outcome.corpus));
   }
   if (a.junit.empty()) return {};
   return write_output(a.junit, campaign_to_junit(options, outcome.campaign, outcome.command,
