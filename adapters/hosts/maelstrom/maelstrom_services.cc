@@ -76,7 +76,9 @@ json MaelstromServices::answer(const std::string& name, const std::string& clien
     for (const auto& [time, value] : other.keys[key]) replica.keys[key][time] = value;
     replica.time = std::max(replica.time, other.time);
   }
-  return replica.serve_latest(request);
+  json plain = request;
+  plain.erase("create_if_not_exists");  // Maelstrom's lww-kv ignores it
+  return replica.serve_latest(plain);
 }
 
 }  // namespace causalcheck

@@ -1,6 +1,8 @@
 #include "harness/workload/table/maelstrom_draws.h"
 
 #include <algorithm>
+#include <array>
+#include <map>
 #include <span>
 #include <string>
 #include <utility>
@@ -38,9 +40,10 @@ class RequestDraws {
       return request_call("add", {Datum::of_number(subtracts ? -1 - size : size)});
     }
     if (workload_.kind != MaelstromWorkload::Kind::kKafka)
-      return probing_request(workload_, ++values_);
+      return probing_request(workload_, values_[0]++);
     if (draws_.one_in(3)) return poll(draws_.below(keys_));
-    return request_call("send", {std::to_string(draws_.below(keys_)), Datum::of_number(++values_)});
+    const std::uint32_t key = draws_.below(keys_);
+    return request_call("send", {std::to_string(key), Datum::of_number(values_[key]++)});
   }
 
   Invocation poll(std::uint32_t first_key) {
@@ -56,7 +59,7 @@ class RequestDraws {
     for (Datum& step : steps) {
       const std::uint32_t key = draws_.below(keys_);
       step = draws_.one_in(2) ? Datum::of_list({"r", Datum::of_number(key), {}})
-                              : writing_step(workload_, key, ++values_);
+                              : writing_step(workload_, key, values_[key]++);
     }
     return request_call("txn", std::move(steps));
   }
@@ -64,8 +67,30 @@ class RequestDraws {
   const MaelstromWorkload& workload_;
   ShapeDraws& draws_;
   const std::uint32_t keys_ = draws_.between(2, kRequestKeysMax);
-  std::uint32_t values_ = 0;
+  std::array<std::uint32_t, kRequestKeysMax> values_{};  // as in Maelstrom, each key counts its own
 };
+
+/// Numbers the keys, elements and values of a map's calls from 0, as Maelstrom does. Its registers
+/// take only five values. Half of the runs keep theirs apart, since a repeat may hide a lost write.
+void renumber_arguments(const MaelstromWorkload& workload, Plan& plan) {
+  constexpr std::size_t kRegisterValues = 5;
+  const bool repeats = !workload.is_set() && ShapeDraws(plan.seed + 3).one_in(2);
+  std::map<Datum, std::size_t> keys;
+  std::map<Datum, std::size_t> values;
+  for (ScriptEntry& entry : plan.script) {
+    if (!entry.is(Verb::kInvoke) || !row_of(entry.invocation.verb).is_on_map()) continue;
+    std::vector<Datum> given = entry.invocation.arguments.items();
+    for (std::size_t i = 0; i < given.size(); ++i) {
+      if (!given[i].is_number()) continue;
+      const bool is_key = i == 0 || workload.is_set();
+      auto& numbers = is_key ? keys : values;
+      const std::size_t number = numbers.try_emplace(given[i], numbers.size()).first->second;
+      given[i] = Datum::of_number(
+          static_cast<double>(repeats && !is_key ? number % kRegisterValues : number));
+    }
+    if (!given.empty()) entry.invocation.arguments = Datum::of_list(std::move(given));
+  }
+}
 
 }  // namespace
 
@@ -78,9 +103,11 @@ void draw_requests(const MaelstromWorkload& workload, std::uint32_t nodes, std::
     return plan.script.emplace_back(ScriptEntry{
         .verb = Verb::kInvoke, .client = client_label(client), .invocation = std::move(call)});
   };
-  // A client gives up its call when it makes the next one, so each node has many, which take turns.
+  // A client gives up its call when it makes the next one, so each node has several, which take
+  // turns. With few, each makes many calls.
   std::vector<std::uint32_t> turns(nodes);
-  const std::uint32_t clients_of_a_node = std::min(16U, kPlanClientsMax / nodes);
+  const std::uint32_t clients_of_a_node =
+      std::min(draws.one_of<4>({2, 4, 16, 16}), kPlanClientsMax / nodes);
   const std::uint32_t overlaps_of_four = draws.below(4);
   const std::size_t length =
       std::clamp<std::size_t>(events * draws.between(1, 4) / 4, 4, kScriptEntriesMax / 16);
@@ -97,6 +124,7 @@ void draw_requests(const MaelstromWorkload& workload, std::uint32_t nodes, std::
 }
 
 void pace_requests(const MaelstromWorkload& workload, Plan& plan) {
+  if (!workload.has_requests()) renumber_arguments(workload, plan);
   // A process on a busy machine often needs longer than it did in the trial.
   constexpr std::uint32_t kPatienceOfProcessesMs = 50;
   ShapeDraws draws(plan.seed + 2);
@@ -122,7 +150,7 @@ Invocation probing_request(const MaelstromWorkload& workload, std::uint32_t numb
   if (workload.kind == kKafka)
     return request_call("send", {std::to_string(kRequestKeysMax), Datum::of_number(number)});
   if (workload.kind == kUniqueIds) return request_call("generate");
-  return request_call("echo", {"text " + std::to_string(number)});
+  return request_call("echo", {"Please echo " + std::to_string(number)});
 }
 
 bool writes_unique_value(const Invocation& request) {

@@ -14,7 +14,8 @@ namespace causalcheck {
 void draw_requests(const MaelstromWorkload& workload, std::uint32_t nodes, std::uint32_t events,
                    Plan& plan);
 
-/// Fits the timing of a finished script to the workload's rate and availability.
+/// Fits a finished script to the workload: its timing to the rate and the availability, and the
+/// arguments of a map's calls to Maelstrom's ranges.
 void pace_requests(const MaelstromWorkload& workload, Plan& plan);
 
 /// A write that shows whether a node works, and changes no result of a script's calls. Each
