@@ -204,6 +204,7 @@ func (a *adapter) reset(r *request) (_ object, err error) {
 		// With a prefix the store has other data, which a moved clock could expire.
 		env.chosen, env.movesClock = r.API.Options, a.options.Clock && r.API.Prefix == ""
 		env.seed, env.traces, env.marks = r.API.Seed, r.API.Trace, r.API.Marks
+		env.burstMax, env.journal = r.API.Burst, r.API.Journal
 	}
 	if env.marks {
 		markOutput("open")

@@ -23,6 +23,8 @@ type Env struct {
 	seed       uint32
 	traces     bool
 	marks      bool
+	burstMax   int
+	journal    string
 }
 
 // Now returns the time on the clock that the test moves if Options.Clock is set.

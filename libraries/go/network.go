@@ -3,7 +3,9 @@ package causalcheck
 // This file has the event loop of a set of nodes, as docs/spec/network-protocol.md defines it.
 
 import (
+	"encoding/json"
 	"fmt"
+	"os"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -28,6 +30,8 @@ type network struct {
 	traced       int // sends
 	burstAt      int64
 	burst        int // the deep sends at that time
+	earlierBurst int // and in the busy milliseconds right before it
+	journal      *os.File
 	sendsByDepth []int
 	isLate       atomic.Bool // the request's deadline is near
 
@@ -65,7 +69,7 @@ type networkResponse struct {
 	Timers   [2]int64   `json:"timers"`
 	Depth    int        `json:"depth"`
 	Sends    [][]any    `json:"sends"`
-	Receipts [][3]int64 `json:"receipts"`
+	Receipts [][]any    `json:"receipts"`
 	Notes    [][]any    `json:"notes,omitempty"`
 	Syncs    bool       `json:"syncs,omitempty"`
 	Broken   []any      `json:"broken,omitempty"`
@@ -76,7 +80,7 @@ type networkResponse struct {
 
 func (r *networkResponse) clearLists() {
 	r.Passed, r.Notes = nil, nil
-	r.At, r.Ended, r.Hits, r.Sends, r.Receipts = []int64{}, [][]any{}, []int{}, [][]any{}, [][3]int64{}
+	r.At, r.Ended, r.Hits, r.Sends, r.Receipts = []int64{}, [][]any{}, []int{}, [][]any{}, [][]any{}
 }
 
 // The nodes take turns anyway. On one thread a turn costs less, and the goroutines of a bubble mostly keep their order.
@@ -92,6 +96,7 @@ func startNetwork(env *Env, test supervisor, inBubble bool) (*network, error) {
 		ballast = make([]byte, 8<<20)
 	})
 	n := &network{env: env, test: test, moved: map[string]whereabouts{}}
+	n.journal, _ = os.OpenFile(env.journal, os.O_WRONLY|os.O_APPEND, 0) // nil if there is none
 	n.told.clearLists()
 	n.boundReadStates = n.readStates
 	n.states, n.statesBefore = make([]any, env.nodes.count), make([]any, env.nodes.count)
@@ -144,6 +149,7 @@ func (n *network) close() error {
 					node.life.close()
 				}
 			}
+			_ = n.journal.Close() // an error for nil
 		})
 		return n.scheduler.stop()
 	}
@@ -277,6 +283,18 @@ func (n *network) mark(node *nodeState) {
 	if n.env.marks {
 		markOutput(fmt.Sprintf("node %d %d %d", n.tick, n.clock, node.id))
 	}
+	if n.journal != nil {
+		n.trace("node", node.id)
+	}
+}
+
+// trace returns a row for a list of the response, and writes it to the journal. If that fails, a failure only shows less.
+func (n *network) trace(list string, rest ...any) []any {
+	row := append([]any{n.tick, n.clock}, rest...)
+	if n.journal != nil {
+		_ = json.NewEncoder(n.journal).Encode([]any{list, row})
+	}
+	return row
 }
 
 func (n *network) runEvent(e *event) {

@@ -10,8 +10,9 @@ const (
 	stormSends     = 10_000
 	stormEvents    = 1_000_000
 
-	slowStormSends  = 100
-	slowStormGrowth = 4
+	slowStormSends     = 100
+	slowStormGrowth    = 4
+	slowStormDoublings = 5
 )
 
 type link struct {
@@ -60,7 +61,7 @@ func (l *life) send(to int, e *event) {
 	e.connection, e.depth = e.link.known, n.depth+1
 	if n.env.traces && n.traced < maxTracedSends {
 		n.traced, e.sent = n.traced+1, n.tick
-		n.told.Sends = append(n.told.Sends, []any{n.tick, n.clock, e.peer, to, e.link.fault(), text})
+		n.told.Sends = append(n.told.Sends, n.trace("sends", e.peer, to, e.link.fault(), text))
 	}
 	n.route(e)
 	for len(n.sendsByDepth) <= e.depth {
@@ -131,12 +132,15 @@ func (n *network) post(e *event, due int64) {
 
 func (n *network) watchForStorm(node *nodeState, depth int) {
 	if n.burstAt != n.clock {
+		if n.earlierBurst += n.burst; n.burstAt+1 != n.clock || n.burst <= stormSends {
+			n.earlierBurst = 0
+		}
 		n.burstAt, n.burst = n.clock, 0
 	}
 	if depth >= stormDepth {
 		n.burst++
 	}
-	if n.told.Storm == nil && (n.burst > stormSends || len(n.queue.events) >= stormEvents) {
+	if all := n.earlierBurst + n.burst; n.told.Storm == nil && ((all > stormSends && all > n.env.burstMax) || len(n.queue.events) >= stormEvents) {
 		n.told.Storm = &node.id
 	}
 }
@@ -144,7 +148,15 @@ func (n *network) watchForStorm(node *nodeState, depth int) {
 // giveUp ends a run before the deadline of its request. With slow handlers, a storm reaches that before its limit.
 func (n *network) giveUp(node *nodeState) {
 	sends, depth := n.sendsByDepth, len(n.sendsByDepth)-1
-	hasGrown := func(count int) bool { return count >= slowStormSends && count >= slowStormGrowth*sends[depth/2] }
+	hasGrown := func(latest int) bool {
+		doublings := 0
+		for earlier, count := depth-1, latest; earlier > 0; earlier-- {
+			if 2*sends[earlier] <= count {
+				count, doublings = sends[earlier], doublings+1
+			}
+		}
+		return latest >= slowStormSends && latest >= slowStormGrowth*sends[depth/2] && doublings >= slowStormDoublings
+	}
 	if depth >= stormDepth && (hasGrown(sends[depth]) || hasGrown(sends[depth-1])) {
 		n.told.Storm = &node.id
 	} else {
@@ -157,7 +169,7 @@ func (n *network) receive(e *event) {
 		return
 	}
 	if n.tick++; e.sent != 0 {
-		n.told.Receipts = append(n.told.Receipts, [3]int64{n.tick, n.clock, e.sent})
+		n.told.Receipts = append(n.told.Receipts, n.trace("receipts", e.sent))
 	}
 	if n.depth = e.depth; e.depth > n.told.Depth {
 		n.told.Depth = e.depth

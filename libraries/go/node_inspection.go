@@ -48,7 +48,7 @@ func NetworkInvariant[T any](env *Env, check func(after, before []*T) error) {
 func (n *network) note(node *nodeState, kind, text string) {
 	if n.env.traces && n.noted < maxTracedSends {
 		n.noted++
-		n.told.Notes = append(n.told.Notes, []any{n.tick, n.clock, node.id, kind, text})
+		n.told.Notes = append(n.told.Notes, n.trace("notes", node.id, kind, text))
 	}
 }
 

@@ -46,6 +46,8 @@ type request struct {
 		Seed    uint32
 		Trace   bool
 		Marks   bool
+		Burst   int
+		Journal string
 	}
 }
 

@@ -2,6 +2,7 @@
 'use strict';
 
 const {AsyncResource} = require('node:async_hooks');
+const {closeSync, existsSync, openSync, writeSync} = require('node:fs');
 const {inspect} = require('node:util');
 const {markOutput, problemOf, strays} = require('./api-errors.js');
 const idle = require('./api-idle.js');
@@ -26,7 +27,7 @@ const {Rejected} = require('./causalcheck.js');
 
 const NODES_MAX = 16;
 const SENDS_TRACED = 20000;
-const STORM = {depth: 8, sends: 10000, events: 1000000, slowSends: 100, slowGrowth: 4};
+const STORM = {depth: 8, sends: 10000, events: 1000000, slowSends: 100, slowGrowth: 4, slowDoublings: 5};
 const DEADLINE_SHARE = 0.8;
 const EVENTS_PER_CLOCK_READ = 16;
 const WAITS_BEFORE_DEADLINE = 1000;  // in one event
@@ -67,7 +68,11 @@ class Network {
   #asked;
   #depth = 0;
   #deepest = 0;
-  #burst = {at: 0, sends: 0};
+  /** The deep sends of one millisecond, and those of the busy ones right before it. */
+  #burst = {at: 0, sends: 0, earlier: 0};
+  #burstMax = STORM.sends;
+  /** @type {number | undefined} */
+  #journal;
   /** @type {number[]} */
   #sendsByDepth = [0];
   /** Why the run cannot be simulated any further. */
@@ -110,11 +115,13 @@ class Network {
     this.links = this.nodes.map(({id}) => this.nodes.map((to) => ({from: id, to, rule: undefined, floor: 0, delayed: [], connection: 0, known: 0})));
   }
 
-  /** Starts the nodes. Throws what they throw. @param {{seed?: number, trace?: boolean, marks?: boolean}} run */
-  async startNodes({seed = 0, trace = false, marks = false}) {
+  /** Starts the nodes. Throws what they throw. @param {{seed?: number, trace?: boolean, marks?: boolean, burst?: number, journal?: string}} run */
+  async startNodes({seed = 0, trace = false, marks = false, burst = STORM.sends, journal = ''}) {
     this.seed = seed;
     this.#traces = trace;
     this.#marks = marks;
+    this.#burstMax = burst;
+    if (existsSync(journal)) this.#journal = openSync(journal, 'a');
     idle.watch();
     await this.#simulate(async () => {
       for (const node of this.nodes) await this.#start(node);
@@ -148,6 +155,8 @@ class Network {
       for (const node of this.nodes) this.#enter(node).close();
       await this.#settle();
     });
+    if (this.#journal !== undefined) closeSync(this.#journal);
+    this.#journal = undefined;
     idle.forget();
     resetRuntime();
   }
@@ -168,8 +177,16 @@ class Network {
   /** Comes before any code of the user. @param {NodeState} node */
   #enter(node) {
     if (this.#marks) markOutput(`node ${this.#tick} ${this.clock} ${node.id}`);
+    if (this.#journal !== undefined) this.#trace('node', node.id);
     runtime.world = node.world;
     return (this.current = node);
+  }
+
+  /** Adds a row to a list of the response, and to the journal. @param {string} list @param {...unknown} rest */
+  #trace(list, ...rest) {
+    const row = [this.#tick, this.clock, ...rest];
+    this.#told[list]?.push(row);
+    if (this.#journal !== undefined) writeSync(this.#journal, `${JSON.stringify([list, row])}\n`);
   }
 
   /** Waits until the current node has nothing more to do. */
@@ -194,7 +211,12 @@ class Network {
   /** With slow handlers, a storm reaches the request's deadline before its limit. */
   #giveUp() {
     const sends = this.#sendsByDepth, depth = sends.length - 1, latest = Math.max(...sends.slice(-2));
-    if (depth >= STORM.depth && latest >= Math.max(STORM.slowSends, STORM.slowGrowth * sends[depth >> 1])) this.#told.storm ??= this.current.id;
+    let doublings = 0;
+    for (let earlier = depth - 1, count = latest; earlier > 0; --earlier) {
+      if (2 * sends[earlier] <= count) [count, doublings] = [sends[earlier], doublings + 1];
+    }
+    const hasGrown = latest >= Math.max(STORM.slowSends, STORM.slowGrowth * sends[depth >> 1]) && doublings >= STORM.slowDoublings;
+    if (depth >= STORM.depth && hasGrown) this.#told.storm ??= this.current.id;
     else this.#lost ||= 'the handlers of the nodes return, but together they need longer than --call-timeout';
   }
 
@@ -286,7 +308,7 @@ class Network {
 
   /** @param {NodeState} node @param {string} kind */
   note(node, kind, text = '') {
-    if (this.#traces && ++this.#notes <= SENDS_TRACED) this.#told.notes.push([this.#tick, this.clock, node.id, kind, text]);
+    if (this.#traces && ++this.#notes <= SENDS_TRACED) this.#trace('notes', node.id, kind, text);
   }
 
   /** Returns false if the verb `invariant` has left something to wait for. @param {NodeState} node */
@@ -373,7 +395,7 @@ class Network {
     const link = this.links[from.id][to];
     if (!link) throw new TypeError(`send needs the id of a node, from 0 to ${this.nodes.length - 1}, not ${inspect(to)}`);
     const {rule} = link, sent = ++this.#tick, depth = this.#depth + 1, isTraced = this.#traces && ++this.#sends <= SENDS_TRACED;
-    if (isTraced) this.#told.sends.push([sent, this.clock, from.id, to, rule?.fault ?? 0, textOf(message)]);
+    if (isTraced) this.#trace('sends', from.id, to, rule?.fault ?? 0, textOf(message));
     const traced = isTraced ? sent : 0;
     const usual = Math.max(this.clock + 1, link.floor), late = this.clock + 1 + (rule?.ms ?? 0);
     if (!rule || rule.mode === 'copy') this.#post(link, usual, message, traced);
@@ -405,15 +427,19 @@ class Network {
 
   /** @param {NodeState} from @param {number} depth */
   #watchForStorm(from, depth) {
-    if (depth >= STORM.depth && this.#burst.at !== this.clock) this.#burst = {at: this.clock, sends: 0};
-    if ((depth >= STORM.depth && ++this.#burst.sends > STORM.sends) || this.queue.size >= STORM.events) this.#told.storm ??= from.id;
+    if (depth >= STORM.depth && this.#burst.at !== this.clock) {
+      const {at, sends, earlier} = this.#burst;
+      this.#burst = {at: this.clock, sends: 0, earlier: at + 1 === this.clock && sends > STORM.sends ? earlier + sends : 0};
+    }
+    const isLong = depth >= STORM.depth && this.#burst.earlier + ++this.#burst.sends > this.#burstMax;
+    if (isLong || this.queue.size >= STORM.events) this.#told.storm ??= from.id;
   }
 
   /** @param {Event} event */
   #receive({node, link, connection, message, depth, sent}) {
     if (connection !== link.connection) return undefined;
     ++this.#tick;
-    if (sent) this.#told.receipts.push([this.#tick, this.clock, sent]);
+    if (sent) this.#trace('receipts', sent);
     this.#deepest = Math.max(this.#deepest, (this.#depth = depth));
     if (this.#until.what === 'receipt' && this.#until.node === node.id) --this.#until.left;
     return node.life.onMessage?.(link.from, message);

@@ -5,7 +5,9 @@ from __future__ import annotations
 import asyncio
 import copy
 import functools
+import json
 import math
+import os
 from collections import defaultdict
 from collections.abc import Callable
 from heapq import heappop, heappush
@@ -22,7 +24,7 @@ from ._world import active, real_monotonic
 
 _SENDS_TRACED = 20_000
 _STORM_DEPTH, _STORM_SENDS, _STORM_EVENTS = 8, 10_000, 1_000_000
-_SLOW_STORM_SENDS, _SLOW_STORM_GROWTH = 100, 4
+_SLOW_STORM_SENDS, _SLOW_STORM_GROWTH, _SLOW_STORM_DOUBLINGS = 100, 4, 5
 _DEADLINE_SHARE = 0.8
 _Problem = tuple[object, ...]
 
@@ -93,14 +95,17 @@ class Network:
     """The nodes of one run."""
 
     # Without slots, an object with over 30 attributes is slow to read.
-    __slots__ = ("awaited", "burst", "burst_at", "caller", "calls_made", "checks", "clock", "current", "deadline", "deepest", "depth", "finished",
-                 "has_begun", "has_syncs", "hosts", "left", "links", "longest", "loops_of_generators", "mark", "moved", "nodes", "noted", "open",
-                 "queue", "scheduled", "seed", "sends_by_depth", "shortest", "states", "tick", "tokens", "told", "traced", "traces", "until",
-                 "verdict")
+    __slots__ = ("awaited", "burst", "burst_at", "burst_max", "caller", "calls_made", "checks", "clock", "current", "deadline", "deepest", "depth",
+                 "earlier_burst", "finished", "has_begun", "has_syncs", "hosts", "journal", "left", "links", "longest", "loops_of_generators", "mark",
+                 "moved", "nodes", "noted", "open", "queue", "scheduled", "seed", "sends_by_depth", "shortest", "states", "tick", "tokens", "told",
+                 "traced", "traces", "until", "verdict")
 
-    def __init__(self, nodes: Nodes, caller: _Caller, seed: int, traces: bool, mark: Callable[[str], None] | None = None) -> None:
-        self.mark = mark
-        self.nodes, self.caller, self.seed, self.traces = nodes, caller, seed, traces
+    def __init__(self, nodes: Nodes, caller: _Caller, run: _Json, mark: Callable[[str], None] | None = None) -> None:
+        """`run` is the `api` of the request `reset`."""
+        self.mark, self.nodes, self.caller = mark, nodes, caller
+        self.seed: int = run.get("seed", 0)
+        self.traces, self.burst_max = run.get("trace", False), run.get("burst", _STORM_SENDS)
+        self.journal = os.open(run["journal"], os.O_WRONLY | os.O_APPEND) if os.path.exists(run.get("journal", "")) else None
         self.clock: int = 0
         self.tick = self.scheduled = self.traced = self.noted = self.calls_made = 0
         self.queue: list[tuple[int, int, Event]] = []
@@ -108,7 +113,7 @@ class Network:
         self.links = [{to.id: _Link(sender.id, to) for to in self.hosts} for sender in self.hosts]
         self.current = self.hosts[0].life  # the one whose code is running, or ran last
         self.depth = self.deepest = 0
-        self.burst_at = self.burst = 0  # the deep messages of one millisecond
+        self.burst_at = self.burst = self.earlier_burst = 0  # the deep messages of one millisecond, and of the busy ones right before it
         self.sends_by_depth: defaultdict[int, int] = defaultdict(int)
         self.deadline = math.inf
         self.shortest = self.longest = 0  # of the timers
@@ -156,11 +161,23 @@ class Network:
             for host in self.hosts:
                 host.close()
         self.queue.clear()
+        if self.journal is not None:
+            os.close(self.journal)
+            self.journal = None
+
+    def _trace(self, name: str, *rest: object) -> None:
+        """Adds a row to a list of the response, and to the journal."""
+        row = [self.tick, self.clock, *rest]
+        self.told.get(name, []).append(row)
+        if self.journal is not None:
+            os.write(self.journal, f"{json.dumps([name, row])}\n".encode())
 
     def enter(self, life: Life) -> None:
         """Comes before any code of the user."""
         if self.mark:
             self.mark(f"node {self.tick} {self.clock} {life.host.id}")
+        if self.journal is not None:
+            self._trace("node", life.host.id)
         self.current = life
         loop = active.loop = life.loop
         asyncio._set_running_loop(loop)
@@ -204,7 +221,7 @@ class Network:
         if self.traces and self.traced < _SENDS_TRACED:
             self.traced += 1
             message.sent = self.tick
-            self.told["sends"].append([self.tick, self.clock, host.id, link.to.id, link.rule.fault if link.rule else 0, text_of(content)])
+            self._trace("sends", host.id, link.to.id, link.rule.fault if link.rule else 0, text_of(content))
         if link.rule:
             self._apply(link.rule, message)
         elif link.floor > self.clock:
@@ -214,8 +231,11 @@ class Network:
             heappush(self.queue, (self.clock + 1, self.scheduled, message))
         self.sends_by_depth[message.depth] += 1
         if message.depth >= _STORM_DEPTH:
-            self.burst_at, self.burst = self.clock, self.burst + 1 if self.burst_at == self.clock else 1
-        if self.burst > _STORM_SENDS or len(self.queue) >= _STORM_EVENTS:
+            if self.burst_at != self.clock:
+                goes_on = self.burst_at + 1 == self.clock and self.burst > _STORM_SENDS
+                self.burst_at, self.burst, self.earlier_burst = self.clock, 0, self.earlier_burst + self.burst if goes_on else 0
+            self.burst += 1
+        if self.earlier_burst + self.burst > self.burst_max or len(self.queue) >= _STORM_EVENTS:
             self.verdict.setdefault("storm", host.id)
         if self.until in ("send", "crash") and self.awaited == host.id:
             self.left -= 1
@@ -286,14 +306,20 @@ class Network:
     def _give_up(self) -> None:
         """With slow handlers, a storm reaches the request's deadline before its limit."""
         sends, depth = self.sends_by_depth, max(self.sends_by_depth, default=0)
-        if depth >= _STORM_DEPTH and max(sends[depth], sends[depth - 1]) >= max(_SLOW_STORM_SENDS, _SLOW_STORM_GROWTH * sends[depth // 2]):
+        latest = count = max(sends[depth], sends[depth - 1])
+        doublings = 0
+        for earlier in range(depth - 1, 0, -1):
+            if 2 * sends[earlier] <= count:
+                count, doublings = sends[earlier], doublings + 1
+        has_grown = latest >= max(_SLOW_STORM_SENDS, _SLOW_STORM_GROWTH * sends[depth // 2]) and doublings >= _SLOW_STORM_DOUBLINGS
+        if depth >= _STORM_DEPTH and has_grown:
             self.verdict["storm"] = self.current.host.id
         else:
             self.verdict["lost"] = "the handlers of the nodes return, but together they need longer than --call-timeout"
 
     def _run_event(self, life: Life, event: Any) -> None:
         loop, kind = life.loop, type(event)
-        if self.mark:
+        if self.mark or self.journal is not None:
             self.enter(life)
         elif life is not self.current:  # as `enter`, without a call
             self.current, active.loop = life, loop
@@ -319,7 +345,7 @@ class Network:
     def note(self, host: Host, kind: str, text: str = "") -> None:
         if self.traces and self.noted < _SENDS_TRACED:
             self.noted += 1
-            self.told["notes"].append([self.tick, self.clock, host.id, kind, text])
+            self._trace("notes", host.id, kind, text)
 
     def inspect(self, life: Life) -> None:
         if not life.is_alive or self.verdict:
@@ -373,7 +399,7 @@ class Network:
             return None
         self.tick += 1
         if message.sent:
-            self.told["receipts"].append([self.tick, self.clock, message.sent])
+            self._trace("receipts", message.sent)
         self.depth = message.depth
         if self.depth > self.deepest:
             self.deepest = self.depth

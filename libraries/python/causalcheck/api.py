@@ -186,7 +186,7 @@ class _ApiAdapter(_Adapter):
             raise TypeError("nodes cannot be combined with folder, simulate or clock: the network has its own crashes and virtual time")
         from ._api_network import Network  # late, for asyncio slows the start of every adapter
 
-        self.network = Network(nodes, self.call, run.get("seed", 0), run.get("trace", False), _mark_output if run.get("marks") else None)
+        self.network = Network(nodes, self.call, run, _mark_output if run.get("marks") else None)
         return self.network.begin()
 
     def offer_of(self, store: OpenStore) -> _Json:

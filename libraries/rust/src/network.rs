@@ -73,6 +73,7 @@ pub struct Network<'a> {
     passed: Vec<Value>,
     failure: Option<Value>,
     marks: bool,
+    has_journal: bool,
     inspection: Inspection,
 }
 
@@ -88,7 +89,7 @@ struct Inspection {
 impl<'a> Network<'a> {
     /// Starts the nodes. `run` is the `api` of the request `reset`.
     pub fn new(nodes: Nodes, open: Opener<'a>, env: Env, run: &Value) -> Result<Self> {
-        let world = Arc::new(Mutex::new(World::new(nodes.count, run["seed"].int() as u32, run["trace"].is_true())));
+        let world = Arc::new(Mutex::new(World::new(nodes.count, run)));
         let (hosts, calls, moved, tokens, at, ended) = Default::default();
         let (current, calls_made, passed, failure) = Default::default();
         let marks = run["marks"].is_true();
@@ -109,6 +110,7 @@ impl<'a> Network<'a> {
             passed,
             failure,
             marks,
+            has_journal: !run["journal"].text().is_empty(),
             inspection,
         };
         (0..network.nodes.count).try_for_each(|id| error_on_panic(|| network.start(id, false)))?;
@@ -150,6 +152,9 @@ impl<'a> Network<'a> {
         if self.marks {
             let world = lock(&self.world);
             mark_output(&format!("node {} {} {node}", world.tick, world.clock));
+        }
+        if self.has_journal {
+            lock(&self.world).trace("node", [node.into()]);
         }
     }
 
@@ -486,7 +491,7 @@ impl<'a> Network<'a> {
 impl Drop for Network<'_> {
     fn drop(&mut self) {
         self.hosts.iter_mut().for_each(Host::close);
-        let world = mem::replace(&mut *lock(&self.world), World::new(self.nodes.count, 0, false));
+        let world = mem::replace(&mut *lock(&self.world), World::new(self.nodes.count, &Value::Null));
         drop(world); // after the lock is released, because it holds closures of the user's
     }
 }

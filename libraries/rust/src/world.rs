@@ -7,6 +7,8 @@ use crate::Result;
 use std::any::Any;
 use std::collections::BTreeMap;
 use std::fmt::Debug;
+use std::fs::{File, OpenOptions};
+use std::io::Write;
 use std::mem;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
@@ -165,6 +167,10 @@ pub struct World {
     seed: u32,
     draws: Vec<Burst>,
     deep_sends: Burst,
+    /// Those of the busy milliseconds right before it.
+    earlier_deep_sends: usize,
+    burst_max: usize,
+    journal: Option<File>,
     greatest_depth: i64,
     /// The shortest and the longest.
     timers: Option<(i64, i64)>,
@@ -177,13 +183,17 @@ pub struct World {
 }
 
 impl World {
-    pub fn new(nodes: usize, seed: u32, traces: bool) -> Self {
+    /// `run` is the `api` of the request `reset`.
+    pub fn new(nodes: usize, run: &Value) -> Self {
+        let traces = run["trace"].is_true();
         Self {
             links: vec![vec![Link::default(); nodes]; nodes],
             skews: vec![0; nodes],
             sync_times: vec![1; nodes],
             draws: vec![Burst::default(); nodes],
-            seed,
+            seed: run["seed"].int() as u32,
+            burst_max: STORM_SENDS.max(run["burst"].int() as usize),
+            journal: OpenOptions::new().append(true).open(run["journal"].text()).ok(),
             sends_to_trace: if traces { MAX_TRACED_SENDS } else { 0 },
             notes_to_trace: if traces { MAX_TRACED_SENDS } else { 0 },
             ..Self::default()
@@ -232,8 +242,17 @@ impl World {
     pub fn note(&mut self, node: usize, kind: &str, text: &str) {
         if self.notes_to_trace > 0 {
             self.notes_to_trace -= 1;
-            self.notes.push(Value::List(vec![self.tick.into(), self.clock.into(), node.into(), kind.into(), text.into()]));
+            self.notes.push(self.trace("notes", [node.into(), kind.into(), text.into()]));
         }
+    }
+
+    /// Returns a row for a list of the response, and writes it to the journal. If that fails, a failure only shows less.
+    pub fn trace<const N: usize>(&self, list: &str, rest: [Value; N]) -> Value {
+        let row = Value::from_iter([self.tick.into(), self.clock.into()].into_iter().chain(rest));
+        if let Some(mut journal) = self.journal.as_ref() {
+            drop(journal.write_all(format!("[\"{list}\",{row}]\n").as_bytes()));
+        }
+        row
     }
 
     /// Returns whether the sender has to die now.
@@ -243,8 +262,8 @@ impl World {
         let sent = (self.sends_to_trace > 0).then_some(tick);
         if sent.is_some() {
             self.sends_to_trace -= 1;
-            let numbers = [tick, clock, from as i64, to as i64, rule.map_or(0, |rule| rule.fault)].map(Value::from);
-            self.sends.push(numbers.into_iter().chain([format!("{payload:?}").into()]).collect());
+            let fault = rule.map_or(0, |rule| rule.fault);
+            self.sends.push(self.trace("sends", [from.into(), to.into(), fault.into(), format!("{payload:?}").into()]));
         }
         let link = &mut self.links[from][to];
         let (connection, usual) = (link.known, (link.floor - clock).max(1));
@@ -287,7 +306,13 @@ impl World {
     }
 
     fn watch_for_storm(&mut self, node: usize, depth: i64) {
-        if (depth >= STORM_DEPTH && self.deep_sends.add(self.clock) >= STORM_SENDS) || self.queue.len() >= STORM_EVENTS {
+        let Burst { at, count } = self.deep_sends;
+        if depth >= STORM_DEPTH && at != self.clock {
+            self.earlier_deep_sends =
+                if at + 1 == self.clock && count > STORM_SENDS { self.earlier_deep_sends + count } else { 0 };
+        }
+        let is_long = depth >= STORM_DEPTH && self.earlier_deep_sends + self.deep_sends.add(self.clock) >= self.burst_max;
+        if is_long || self.queue.len() >= STORM_EVENTS {
             self.storm.get_or_insert(node);
         }
     }
@@ -308,8 +333,8 @@ impl World {
         if message.connection != self.links[message.from][to].connection {
             return false;
         }
-        let [tick, clock] = self.tick();
-        self.receipts.extend(message.sent.map(|sent| Value::from_iter([tick, clock, sent])));
+        self.tick();
+        self.receipts.extend(message.sent.map(|sent| self.trace("receipts", [sent.into()])));
         self.depth = message.depth;
         self.greatest_depth = self.greatest_depth.max(message.depth);
         self.count(Counted::Receipts, to);
