@@ -118,6 +118,10 @@ struct RunInfo {
   /// Of a simulated network: the seed of its nodes, and whether it reports their messages.
   std::uint32_t network_seed = 0;
   bool traces_messages = false;
+  /// After how many messages in one burst it reports a storm. 0 for the default.
+  std::uint32_t burst_max = 0;
+  /// A file to which it also appends what it traces, at once. Empty if there is none.
+  std::string journal{};
 };
 
 /// Who opens a session.

@@ -275,7 +275,7 @@ std::vector<std::string> advice_on_network(const History& history) {
   }
   if (has("skew") && declared["skew_ms"].is_null())
     advice.emplace_back("if the store needs closer clocks, declare skew_ms");
-  if (has(kMessageStorm))
+  if (has(kMessageStorm) && !offer.contract.has_endless_messages)
     advice.emplace_back("if the nodes do that on purpose, declare endless_messages: true");
   if (has(kNoProgress)) {
     advice.emplace_back(

@@ -20,7 +20,7 @@ export default {
     const source = fileURLToPath(new URL('parts/yjs-page.mjs', import.meta.url));
     buildSync({ entryPoints: [source], bundle: true, outfile: `${folder}/page.js` });
     writeFileSync(`${folder}/page.html`, '<script src="page.js"></script>');
-    // Puppeteer would start it in a process group of its own, which a kill does not reach.
+    // Puppeteer would start it in a process group of its own, which outlives a killed CausalCheck.
     const chromium = spawn('chromium', [...FLAGS, `--user-data-dir=${folder}/profile`, 'about:blank'],
       { env: { ...process.env, TMPDIR: folder } });
     const browserWSEndpoint = await new Promise((resolve, reject) => {

@@ -180,12 +180,19 @@ TestOutcome conclude_test(const NamedTest& test, const CampaignOptions& campaign
 /// Fails a test that has passed if its runner has failed it in another process.
 TestOutcome with_runner_verdict(const NamedTest& test, const CampaignOptions& campaign,
                                 TestOutcome outcome) {
-  const std::optional<std::string> failure = test.runner ? test.runner->failure() : std::nullopt;
-  if (!failure || outcome.verdict != Verdict::kHolds) return outcome;
-  outcome.verdict = Verdict::kBreaks;
-  outcome.message = fmt::format(
-      "the test breaks: it failed outside the store's calls. The store's process {}\nAgain: {}\n",
-      *failure, campaign_command(test, campaign));
+  if (!test.runner || outcome.verdict != Verdict::kHolds) return outcome;
+  if (const std::optional<std::string> failure = test.runner->failure()) {
+    outcome.verdict = Verdict::kBreaks;
+    outcome.message = fmt::format(
+        "the test breaks: it failed outside the store's calls. The store's process {}\nAgain: {}\n",
+        *failure, campaign_command(test, campaign));
+  } else if (const std::optional<std::string> how = test.runner->outside_end()) {
+    outcome.verdict = Verdict::kUnknown;
+    outcome.message = fmt::format(
+        "unknown: the teardown of the test was cut off from outside. The store's process "
+        "{}\nAgain: {}\n",
+        *how, campaign_command(test, campaign));
+  }
   return outcome;
 }
 

@@ -13,11 +13,17 @@ class RunnerReport {
  public:
   /// `text` says how the process ended, and has the end of its output.
   void add_failure(std::string text) { keep_first(failure_, std::move(text)); }
+  /// The process was ended from outside during its teardown, so its runner has no verdict.
+  void add_outside_end(std::string how) { keep_first(outside_end_, std::move(how)); }
   void add_skip(std::string reason) { keep_first(skip_, std::move(reason)); }
 
   [[nodiscard]] std::optional<std::string> failure() const {
     const std::lock_guard lock(mutex_);
     return failure_;
+  }
+  [[nodiscard]] std::optional<std::string> outside_end() const {
+    const std::lock_guard lock(mutex_);
+    return outside_end_;
   }
   [[nodiscard]] std::optional<std::string> skip() const {
     const std::lock_guard lock(mutex_);
@@ -32,6 +38,7 @@ class RunnerReport {
 
   mutable std::mutex mutex_{};
   std::optional<std::string> failure_{};
+  std::optional<std::string> outside_end_{};
   std::optional<std::string> skip_{};
 };
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cassert>
 #include <exception>
+#include <new>
 #include <utility>
 
 #include "checker/model/table_offer.h"
@@ -16,12 +17,14 @@
 #include "harness/run/decided_calls.h"
 #include "harness/run/inconclusive.h"
 #include "harness/run/interrupted.h"
+#include "harness/run/network/network_run.h"
 #include "harness/run/retries.h"
 #include "harness/run/run_parts.h"
 #include "harness/run/schedule/loop/event_loop.h"
 #include "harness/run/schedule/steady_runtime.h"
 #include "harness/run/schedule/watchdog.h"
 #include "harness/store/simulated.h"
+#include "harness/support/current_exception.h"
 #include "harness/support/files/store_lock.h"
 #include "harness/workload/plan/guide.h"
 #include "harness/workload/plan/long_fault.h"
@@ -82,6 +85,7 @@ void waive_all_but_integrity(Declaration& declared) {
 
 // `recorded` is the run to make again, or null.
 RunResult Runner::Parts::run(const Plan& plan, const History* recorded, Guide* guide) {
+  reads_journal_ = recorded == nullptr || !lacks_journal(*recorded);
   if (!plan.script.empty()) recorded = nullptr;
   if (!suspensions_) return run_in_turn(plan, recorded, guide);
   for (std::uint32_t tries = 1;; ++tries) {
@@ -110,8 +114,8 @@ RunResult Runner::Parts::run_in_turn(const Plan& plan, const History* recorded, 
   static_cast<void>(history());  // it needs the keys of the open store
   try {
     api_->finish_run();
-  } catch (const std::exception& error) {
-    result.failure = RunFailure{RunFailure::Kind::kMisuse, error.what()};
+  } catch (...) {
+    result.failure = RunFailure{RunFailure::Kind::kMisuse, text_of_current_exception()};
   }
   return result;
 }
@@ -152,7 +156,11 @@ RunResult Runner::Parts::run_undisturbed(const Plan& plan, const History* record
                problem.substr(0, problem.find('\n')));
     }
   }
-  const auto why = abandoned_ || reporter_ == nullptr ? std::nullopt : reporter_->interference();
+  if (abandoned_ || reporter_ == nullptr) return result;
+  std::optional<std::string> why = reporter_->interference();
+  if (!why && result.report.verdict == Verdict::kBreaks && reporter_->has_ended_from_outside()) {
+    why = "a process of the store was ended from outside";
+  }
   if (!why) return result;
   excuse_store(*why, recorder_.history(), result);
   return result;  // one name on all paths, so that its kilobytes are not moved
@@ -372,6 +380,7 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
                       "the script has a hold, which needs a simulation "
                       "(docs/reference/simulation.md#small-programs)"};
   }
+  if (offer_.network) begin_journal();
   info_.network_seed = static_cast<std::uint32_t>(split_mix(plan.seed));
   prepare_faults(plan, recorded);
   if (simulation_ != nullptr) {
@@ -431,11 +440,13 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     return RunFailure{Kind::kInternal, error.what()};
   } catch (const AdapterMisuse& misuse) {
     return RunFailure{Kind::kMisuse, misuse.what()};
-  } catch (const std::exception& error) {
+  } catch (const std::bad_alloc&) {
     return RunFailure{Kind::kMisuse,
-                      fmt::format("the adapter threw an exception: {}", error.what())};
+                      "the run or its store is out of memory (std::bad_alloc): use fewer --jobs, "
+                      "clients or events"};
   } catch (...) {
-    return RunFailure{Kind::kMisuse, "the adapter threw something that is not a std::exception"};
+    return RunFailure{Kind::kMisuse,
+                      "the adapter threw an exception: " + text_of_current_exception()};
   }
   return std::nullopt;
 }

@@ -109,9 +109,10 @@ void Runner::Parts::require_recovery(const Plan& plan) {
     ++resets_;
     return !process_is_interrupted;
   });
+  if (!failure || (reporter_ != nullptr && reporter_->went_down())) return;
   // A store that takes no write either is left to await_recovery.
-  if (!failure || (on_threads_ && ending.follows_node_fault &&
-                   probe_table(*api_, history.clients.size()).has_error()))
+  if (on_threads_ && ending.follows_node_fault &&
+      probe_table(*api_, history.clients.size()).has_error())
     return;
   recorder_.record_failure(std::string(to_string(StoreFailure::Kind::kRecovery)),
                            *std::move(failure));

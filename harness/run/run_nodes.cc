@@ -1,6 +1,7 @@
 // The part of a Runner that drives a set of nodes.
 
 #include <algorithm>
+#include <fstream>
 #include <utility>
 
 #include "checker/visible.h"
@@ -16,6 +17,8 @@ namespace {
 // The first runs, and then one in so many, are made again to see whether the nodes repeat.
 constexpr std::uint64_t kFirstRunsRepeated = 6;
 constexpr std::uint64_t kRunsPerRepeat = 512;
+// A burst that has not ended after so many messages is a storm. A script needs seconds for them.
+constexpr std::uint32_t kBurstMax = 300'000;
 
 bool needs_messages(const RunResult& result) {
   return result.report.verdict == Verdict::kBreaks || result.report.cut_off;
@@ -27,11 +30,44 @@ void Runner::Parts::drive_network(const Plan& plan) {
   // A script in real time may outlast the watchdog, which sees progress only between requests.
   const bool is_stepwise =
       has_lost_stretch_ || call_breakpoint.is_set() || offer_.network->is_real_time;
-  NetworkRun run = run_on_network(plan.script, *api_, recorder_.history(),
-                                  {declared_.lag_max, is_stepwise, [this] { ++resets_; }});
+  NetworkRun run =
+      run_on_network(plan.script, *api_, recorder_.history(),
+                     {declared_.lag_max, is_stepwise, [this] { ++resets_; }, info_.burst_max > 0});
   recorder_.adopt(std::move(run.history));
   judged_ = std::move(run.report);
   has_lost_stretch_ = has_lost_stretch_ || run.has_lost_request;
+  has_storm_ = run.has_storm;
+}
+
+// A process that dies takes the trace of its last request with it. So when such a run is repeated,
+// the nodes also write their trace to a file. Without the file, the failure only shows less.
+void Runner::Parts::begin_journal() {
+  info_.journal.clear();
+  if (!has_lost_stretch_ || !info_.traces_messages || !reads_journal_) return;
+  if (!journal_folder_) {
+    if (auto made = TemporaryFolder::make("journal")) journal_folder_.emplace(*std::move(made));
+  }
+  if (journal_folder_ && std::ofstream(journal_folder_->path() + "/journal"))
+    info_.journal = journal_folder_->path() + "/journal";
+}
+
+// An event loop stops early in a burst of messages. Only a second run with a high limit shows
+// whether the burst ends. That is slow, so it is not repeated for a store whose bursts only grow.
+RunResult Runner::Parts::run_past_bursts(const Plan& plan) {
+  const auto run_up_to = [&](std::uint32_t burst_max) {
+    info_.burst_max = burst_max;
+    has_storm_ = false;
+    return run_undisturbed(plan, nullptr, nullptr);
+  };
+  RunResult result = run_up_to(0);
+  if (!has_storm_ || result.failure || bursts_ == Bursts::kGrow) return result;
+  result = run_up_to(offer_.contract.has_endless_messages ? UINT32_MAX : kBurstMax);
+  if (!has_storm_ || result.failure) {
+    if (!result.failure && !result.report.cut_off) bursts_ = Bursts::kEnd;
+    return result;
+  }
+  if (bursts_ == Bursts::kUnknown) bursts_ = Bursts::kGrow;
+  return run_up_to(0);
 }
 
 // Messages become text only in a second run of a failure. Nodes that do not repeat are always
@@ -39,7 +75,7 @@ void Runner::Parts::drive_network(const Plan& plan) {
 RunResult Runner::Parts::run_traced_if_needed(const Plan& plan) {
   info_.traces_messages = offer_.network->is_real_time || !unrepeatable_.empty() ||
                           adapter_is_debugged || output_is_marked;
-  RunResult result = run_undisturbed(plan, nullptr, nullptr);
+  RunResult result = run_past_bursts(plan);
   const bool is_sampled =
       ++network_runs_ <= kFirstRunsRepeated || network_runs_ % kRunsPerRepeat == 0;
   if (result.failure || abandoned_ || result.has_hung) return result;

@@ -25,6 +25,7 @@
 #include "harness/store/owns_folder.h"
 #include "harness/store/reports_crashes.h"
 #include "harness/store/simulated.h"
+#include "harness/support/files/temporary_folder.h"
 #include "harness/support/text/hex_hash.h"
 #include "harness/workload/table/gap_table.h"
 
@@ -116,6 +117,8 @@ class Runner::Parts {
   void begin(const Plan& plan);
   void prepare_faults(const Plan& plan, const History* recorded);
   RunResult run_traced_if_needed(const Plan& plan);
+  RunResult run_past_bursts(const Plan& plan);
+  void begin_journal();
   void drive_network(const Plan& plan);
   void require_recovery(const Plan& plan);
   std::optional<std::string> drive_api(const Plan& plan);
@@ -181,6 +184,10 @@ class Runner::Parts {
   std::optional<Report> judged_{};  // of the run that is being made, if driving it took a check
   std::uint64_t network_runs_ = 0;
   std::string unrepeatable_{};  // which node does not repeat, once that has been seen
+  bool has_storm_ = false;      // as in NetworkRun, of the last run
+  enum class Bursts : std::uint8_t { kUnknown, kEnd, kGrow } bursts_ = Bursts::kUnknown;
+  bool reads_journal_ = true;  // not in the replay of a history that was recorded without one
+  std::optional<TemporaryFolder> journal_folder_{};
   RecordedRun recorded_{};
   RunInfo info_{};
   bool abandoned_ = false;

@@ -108,6 +108,9 @@ struct NetworkReport {
   /// How much of the run's time processes have spent starved of processor time.
   std::int64_t starved_ms = 0;
   bool has_starved_call = false;  // a call that had to succeed has failed in that time
+  std::string outside_end{};      // how the process of a node was ended from outside, if one was
+  /// Of a request without a response: the node whose code ran last, if the journal tells.
+  std::optional<std::uint32_t> last_node{};
 
   /// No further event or step runs.
   [[nodiscard]] bool is_over() const { return failure || storm || broken; }

@@ -64,7 +64,7 @@ struct NodeSet {
   /// Takes the state of a node after each of its events, and an empty one at its crash. Returns
   /// false or a text if the states are wrong. It remembers them, so each run needs its own copy.
   std::function<Datum(int node, std::any state)> invariant{};
-  /// Adds to the report how the processes have lacked processor time.
+  /// Adds to the report how the processes have lacked processor time, or were ended from outside.
   std::function<void(NetworkReport&)> report_starvation{};
 };
 

@@ -46,7 +46,7 @@ class OffersApi {
   virtual void finish_run() {}
 
   /// Only for an offer with `network`: performs the steps, and fills in the empty `report`.
-  /// Errors: as of `make_calls`.
+  /// Errors: as of `make_calls`; `report` then has what RunInfo::journal tells of this request.
   [[nodiscard]] virtual Result<void> run_network(const std::vector<NetworkStep>& /*steps*/,
                                                  NetworkReport& /*report*/) {
     return Error(ErrorCode::kRejected, "the store has no nodes");

@@ -34,6 +34,9 @@ class ReportsCrashes {
   [[nodiscard]] virtual std::optional<std::string> went_down() const = 0;
   /// Whether it went down only because its adapter program exited or died of a signal.
   [[nodiscard]] virtual bool adapter_has_exited() const { return false; }
+  /// Whether it went down because a user, a limit or a full disk ended one of its processes. No
+  /// error of the run then counts against the store.
+  [[nodiscard]] virtual bool has_ended_from_outside() const { return false; }
   /// The first failure since the last reset for which the store is to blame, and not its adapter or
   /// the machine. From any thread.
   [[nodiscard]] virtual std::optional<StoreFailure> failure() const { return std::nullopt; }

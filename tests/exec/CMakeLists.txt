@@ -1,6 +1,6 @@
 causalcheck_add_tests(NAME exec_tests SANITIZED
   SOURCES fuzz_exec.h
-  THREADS exec_examples_test.cc exec_input_test.cc exec_replay_test.cc exec_server_test.cc exec_test.cc
+  THREADS child_test.cc exec_examples_test.cc exec_input_test.cc exec_replay_test.cc exec_server_test.cc exec_test.cc
   LONG exec_replay_test.cc
   DEPS causalcheck::adapter_exec causalcheck::adapters causalcheck::harness
   DEFINES CAUSALCHECK_EXAMPLE="$<TARGET_FILE:example_store>"

@@ -46,6 +46,7 @@ class FailingCode(ProgramTest):
                 said = self.said_by(f"Nodes.{test}", 1)
                 self.assertRegex(said, text)
                 self.assertRegex(said, r'n0 -> n1  Write\{"\w", "v1", 1\}')
+                self.assertRegex(said, r'n0 -> n1  Write\{"\w", "v\d", 2\}\n')  # it has arrived
                 self.assertRegex(said, r"shrunk from \d+ calls to [23] and 1 fault")
 
     def test_states_syncs_and_tolerance_are_checked(self):

@@ -82,11 +82,12 @@ class Conformance(ProgramTest):
         super().setUp()
         self.needs(shutil.which("node"), "node")
 
-    def responses(self, program: Any, runs: list[list[list[Step]]], trace: bool = True, **variables: str) -> list[dict[str, Any]]:
+    def responses(self, program: Any, runs: list[list[list[Step]]], trace: bool = True, more: dict[str, Any] | None = None,
+                  **variables: str) -> list[dict[str, Any]]:
         """Each run is a list of requests, and its seed is its place."""
         requests: list[dict[str, Any]] = [{"op": "hello", "protocol": 2}]
         for seed, parts in enumerate(runs):
-            api = {"options": {}, "prefix": "", "seed": seed * 0x9E3779B1 % 2**32, "trace": trace}
+            api = {"options": {}, "prefix": "", "seed": seed * 0x9E3779B1 % 2**32, "trace": trace, **(more or {})}
             requests += [{"op": "reset", "run": f"r{seed}", "topics": ["t0"], "api": api}, *({"op": "network", "steps": one} for one in parts)]
         requests.append({"op": "shutdown"})
         env = self.env | {"PYTHONPATH": str(SOURCE / "libraries/python"), "PYTHONPYCACHEPREFIX": str(self.folder),
@@ -149,6 +150,23 @@ class Conformance(ProgramTest):
         self.assertEqual([neutral(one) for one in untraced], [neutral(one) | {"sends": [], "receipts": []} for one in expected[:6]])
         runs = [[steps[:60], steps[60:]] for steps in map(with_disks, range(15))]
         self.assert_same(*(self.responses(one, runs, GOSSIP_DISK="1") for one in (self.reference, program)))
+        self.agrees_on_long_bursts(program)
+        self.keeps_a_journal(program)
+
+    def agrees_on_long_bursts(self, program: list[str]) -> None:
+        """The sends double each millisecond, and those from 16,384 on add up."""
+        storm = [[[call(0, "A", "put", "storm", "v1"), run(50)]]]
+        expected, got = (self.responses(one, storm, trace=False, more={"burst": 20000}) for one in (self.reference, program))
+        self.assert_same(expected, got)
+        self.assertEqual((got[0]["depth"], got[0]["now"][0] < 60000), (14, True))
+
+    def keeps_a_journal(self, program: list[str]) -> None:
+        self.write("journal", "")
+        (told,) = self.responses(program, [[[*with_disks(1)[:60]]]], more={"journal": str(self.folder / "journal")}, GOSSIP_DISK="1")
+        lines = [json.loads(line) for line in self.read("journal").splitlines()]
+        for name in "sends", "receipts", "notes":
+            self.assertEqual([row for kind, row in lines if kind == name] or None, told[name], name)
+        self.assertEqual({row[2] for kind, row in lines if kind == "node"}, set(NODES))
 
     def test_cpp(self):
         self.agrees([os.environ["GOSSIP"]])

@@ -38,7 +38,7 @@ def serve_register(request):
         send("lin-kv", body | {"msg_id": len(proxied) - 1})
     elif me != "n0" and not (BUG == "reads-locally" and kind == "read"):
         send("n0", body, src=request["src"])
-    elif kind != "write" and key not in registers:
+    elif kind != "write" and (key not in registers or (BUG == "zero-value" and not registers[key]) or (BUG == "zero-key" and not key)):
         reply(request, type="error", code=20)
     elif kind == "read":
         reply(request, value=registers[key])
@@ -77,7 +77,8 @@ def handle(request):
     elif body["type"] == "read":
         reply(request, value=sorted(elements) * 2, messages=sorted(elements) or None)  # Maelstrom accepts both
     else:
-        add([body["element" if body["type"] == "add" else "message"]])
+        element = body["element" if body["type"] == "add" else "message"]
+        add([element] if element or BUG != "zero-value" else [])
         gossip()
         reply(request)
 

@@ -8,7 +8,7 @@ import time
 
 BUG = sys.argv[1]
 SERVICE = BUG if BUG.endswith("-kv") else "lin-kv"
-me, backlog, local, written, count = "", [], {}, set(), 0
+me, backlog, local, written, count, last_ids = "", [], {}, set(), 0, {}
 
 
 def send(dest, body):
@@ -36,7 +36,11 @@ def update(change, body):
         state = json.loads(before)
         result = change(state, body)
         after = json.dumps(state)
-        if after == before or ask(type="cas", to=after, create_if_not_exists=True, **{"from": before})["type"] == "cas_ok":
+        response = {} if after == before else ask(type="cas", to=after, create_if_not_exists=True, **{"from": before})
+        if response.get("code") == 20:
+            assert SERVICE == "lww-kv"
+            response = ask(type="write", value=after)
+        if response.get("type") != "error":
             return result
 
 
@@ -48,7 +52,9 @@ def add(state, body):
 def transact(state, body):
     steps, keys = [], set()
     for function, key, value in body["txn"]:
-        if function == "append":
+        if BUG == "zero-value" and value == 0:
+            pass
+        elif function == "append":
             state[str(key)] = [*state.get(str(key), []), value]
         elif function == "w" and not (BUG == "dirty" and key in keys):
             state[str(key)] = value
@@ -93,6 +99,8 @@ def serve(body):
     if kind == "generate":
         if BUG == "times-out" and count == 2:
             return {"type": "error"}  # as the Go library prints the code 0
+        if BUG in ("by-msg-id", "by-client"):
+            return {"id": [me, body["msg_id"] if BUG == "by-msg-id" else request["src"]]}
         return {"id": count if BUG == "local" else 2 ** (100 if count % 2 else 62) + 100 * count + int(me[1:])}
     if kind == "list_committed_offsets":
         return {"offsets": None}
@@ -104,6 +112,8 @@ while True:
     request = backlog.pop(0) if backlog else receive()
     me, asked = request["dest"], request["body"]
     print("serving", asked["type"], file=sys.stderr)
-    client = "c1" if BUG == "wrong-client" and count else request["src"]
+    assert asked["msg_id"] == last_ids.get(request["src"], 0) + 1
+    last_ids[request["src"]] = asked["msg_id"]
+    client = "c0" if BUG == "wrong-client" and count else request["src"]
     send(client, {"type": asked["type"] + "_ok", "in_reply_to": asked["msg_id"], **serve(asked)})
     count += 1

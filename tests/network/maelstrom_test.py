@@ -1,5 +1,6 @@
 """Node programs for Maelstrom, in real time."""
 
+import json
 import shlex
 from concurrent.futures import ThreadPoolExecutor
 
@@ -34,6 +35,10 @@ class Maelstrom(ProgramTest):
         for workload in "g-set", "broadcast":
             self.assertRegex(self.fuzz("sends-once", workload + "&lag_ms=300", 1, f"--faults partition {FIND_ONLY}"),
                              "(convergence|no-lost-writes) breaks: ")
+
+    def test_keys_values_and_elements_include_zero(self):
+        self.fuzz_together(*((bug, settings + "&nodes=1&lag_ms=300", 1, f"--faults none {FIND_ONLY}") for bug, settings in (
+            ("zero-key", "lin-kv"), ("zero-value", "lin-kv"), ("zero-value", "g-set"), ("zero-value", "broadcast"))))
 
     def test_only_a_definite_error_rules_out_an_effect(self):
         self.fuzz("indefinite-error", "lin-kv", 0, f"--faults delay {FIND_ONLY}")
@@ -96,6 +101,36 @@ class Workloads(ProgramTest):
         ):
             with self.subTest(f"{bug} {settings}"):
                 self.assertRegex(self.fuzz(bug, settings, 1), text)
+
+    def test_clients_live_on_and_count_their_own_requests(self):
+        for bug in "by-msg-id", "by-client":
+            self.assertIn("another call got the same id", self.fuzz(bug, "unique-ids&nodes=1", 1))
+
+    def test_a_client_is_replaced_after_a_timeout(self):
+        self.write("node.py", """import json, sys
+for line in sys.stdin:
+    request = json.loads(line)
+    body = request["body"]
+    print(request["src"], body["msg_id"], file=open("seen", "a"))
+    if body["msg_id"] != 2:
+        print(json.dumps({"src": "n0", "dest": request["src"], "body": {"type": body["type"] + "_ok", "in_reply_to": 1, "id": line}}), flush=True)
+""")
+        script = [{"invoke": "operation.generate", "args": [], "wait_ms": ms} for ms in (60000, 1, 60000)]
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "script": script,
+                                            "backend": "maelstrom:python3 -S node.py?workload=unique-ids&nodes=1"}))
+        self.sh("causalcheck replay plan.json --times 1")
+        self.assertEqual(self.read("seen").splitlines(), ["c0 1", "c1 1", "c1 2", "c2 1"])
+
+    def test_transactions_write_zero(self):
+        self.fuzz("zero-value", "txn-rw-register&nodes=1", 1)
+
+    def test_only_lww_kv_ignores_create_if_not_exists(self):
+        self.write("node.sh", """read -r init
+for service in lin-kv lww-kv; do
+  echo '{"src":"n0","dest":"'$service'","body":{"type":"cas","key":0,"from":0,"to":1,"create_if_not_exists":true}}'
+  read -r response; echo "$response" >&2
+done""")
+        self.assertRegex(self.sh("causalcheck fuzz 'maelstrom:sh node.sh?workload=echo&nodes=1'", 4), '(?s)cas_ok.*lin-kv.*"code":20.*lww-kv')
 
     def test_a_starved_node_is_not_accused(self):
         for settings in "g-counter", "unique-ids&availability=total":

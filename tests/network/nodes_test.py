@@ -121,6 +121,18 @@ class Nodes(ProgramTest):
         self.assertRegex(said, r"at onMessage \(.*replicas.js:\d+\)")
         self.assertIn("the code of a node ends the process", self.fuzz(replicas("map", "exits"), 1))
 
+    def test_a_process_that_dies_leaves_its_last_messages_and_states(self):
+        self.write("node.js", f"""require('{SOURCE}/libraries/node/api').serve((env) => env.nodes(2, (node) => {{
+          let last = 'none';
+          node.onMessage((from, text) => {{ if (text === 'fatal') process.exit(7); node.send(from, (last = text) && 'fatal'); }});
+          return {{get() {{}}, put() {{ node.after(700, () => node.send(1, 'greeting')); }}, state: () => last}};
+        }}), {{disposable: true}});""")
+        script = [{"invoke": "put", "args": ["a", "v1"]}, {"invoke": "get", "args": ["b"], "after_ms": 900}]
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "script": script, "backend": "exec:node node.js"}))
+        said = self.sh("causalcheck replay plan.json --times 1", 1)
+        self.assertRegex(said, r"(?s)n0 -> n1  'greeting'.*n1 -> n0  'fatal'.*n1 is now 'greeting'.*702 ms [^\n]*ends the process")
+        self.assertNotIn("does not repeat", said)
+
     def test_a_handler_that_never_returns_does_not_hold(self):
         said = self.fuzz(replicas("map", "spins"), 2, f"{FIND_ONLY} --call-timeout 1s --stall-timeout 2s")
         self.assertIn("the code of a node never returns", said)
@@ -149,6 +161,22 @@ class Nodes(ProgramTest):
     def test_a_storm_of_messages_breaks_the_test(self):
         self.assertIn("each of 2,000 in a row caused the next", self.fuzz(replicas("map", "echoes"), 1, f"--faults none {FIND_ONLY}"))
         self.assertIn("more and more of them", self.fuzz(replicas("map", "multiplies"), 1))
+
+    def test_a_burst_that_ends_is_no_storm(self):
+        """After ten hops there are WIDTH messages. Each then has FANOUT successors, for HOPS more hops."""
+        self.write("node.js", f"""const [width, fanout, hops, endless] = process.argv.slice(2).map(Number);
+        require('{SOURCE}/libraries/node/api').serve((env, map = new Map()) => env.nodes(2, (node) => {{
+          if (node.id === 0) node.after(1, () => node.send(1, 1));
+          node.onMessage((from, hop) => {{
+            for (let left = hop < 10 ? 1 : hop === 10 ? width : hop <= 10 + hops ? fanout : 0; left > 0; --left) node.send(from, hop + 1);
+          }});
+          return {{get: (key) => map.get(key), put: (key, value) => void map.set(key, value)}};
+        }}, {{endless_messages: endless === 1}}), {{disposable: true}});""")
+        for shape, code in {"10500 1 3 0": 0, "1 2 15 0": 0, "10500 1 999 0": 1, "10500 1 60 1": 0, "1 2 999 0 late": 1, "100 100 999 1": 1}.items():
+            script = [{"invoke": "get", "args": ["a"], "after_ms": 26 if "late" in shape else 50}]  # at 26 ms, the burst has just begun
+            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "script": script, "backend": f"exec:node node.js {shape}"}))
+            said = self.sh("causalcheck replay plan.json --times 1 --call-timeout 5m", code)
+            self.assertEqual(("without end" in said, "endless_messages" in said), (code == 1, code == 1 and shape.split()[3] == "0"), said)
 
     def test_a_node_that_does_not_repeat_is_named(self):
         self.assertRegex(self.fuzz(replicas("map", "unrepeatable"), 0), r"not tested +exact replay: n\d does not repeat: at \d+ ms it sent")

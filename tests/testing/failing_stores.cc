@@ -30,11 +30,16 @@ bool is_set(const char* name, std::string_view value) {
 
 std::size_t recurse(std::size_t depth) { return depth == 0 ? 0 : 1 + recurse(depth - 1); }
 
+struct OwnError {};
+
 void go_wrong_at(std::string_view place) {
   if (!is_set("AT", place)) return;
   EXPECT_FALSE(is_set("FAILURE", "expect")) << "planted";
   if (is_set("FAILURE", "thread")) std::thread([] { ADD_FAILURE() << "planted"; }).join();
   if (is_set("FAILURE", "throw")) throw std::runtime_error("planted");
+  if (is_set("FAILURE", "own-type")) throw OwnError();
+  if (is_set("FAILURE", "command")) throw std::runtime_error("planted ##[error]x");
+  if (is_set("FAILURE", "kill")) std::raise(SIGKILL);
   if (is_set("FAILURE", "abort")) std::abort();
   if (is_set("FAILURE", "segfault")) std::raise(SIGSEGV);
   if (is_set("FAILURE", "overflow")) recurse(SIZE_MAX);
@@ -49,6 +54,7 @@ class Rows {
   explicit Rows(std::string file) : file_(std::move(file)) {
     go_wrong_at("open");
     std::ifstream in(file_);
+    if (in) go_wrong_at("reopen");
     for (std::string key; in >> std::quoted(key);) in >> std::quoted(rows_[key]);
   }
   ~Rows() noexcept(false) {

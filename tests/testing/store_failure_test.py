@@ -39,6 +39,26 @@ class Assertions(FailingTest):
         self.assertIn("planted", self.breaks("Older.Folder", "expect"))
 
 
+class Evidence(FailingTest):
+    def test_an_exception_of_any_type_is_named(self) -> None:
+        for test, at in (("Failing.Memory", "open"), ("Failing.Memory", "verb"), ("Failing.Folder", "open"), ("Failing.Folder", "reopen"),
+                         ("Failing.Folder", "close"), ("Failing.Turns", "open"), ("Older.Folder", "open")):
+            with self.subTest(test=test, at=at):
+                self.sh("rm -rf causalcheck-out")
+                self.assertRegex(self.gtest(test, 1, "own-type", at, runs=500), r"failing::\S*( namespace\)::)?OwnError")
+
+    def test_a_text_of_the_store_is_no_command_of_a_ci_runner(self) -> None:
+        self.env["GITHUB_ACTIONS"] = "true"
+        said = self.breaks("Failing.Memory", "command")
+        self.assertIn(r"planted ##\[error]x", said)
+        self.assertNotIn("##[", said)
+
+    def test_a_kill_in_the_teardown_is_unknown(self) -> None:
+        said = self.gtest("Failing.Turns", 1, "kill", "teardown")
+        self.assertIn("unknown: the teardown of the test was cut off from outside", said)
+        self.assertNotIn("breaks", said)
+
+
 class Names(FailingTest):
     def test_a_typed_test_may_have_any(self) -> None:
         self.assertIn("[  PASSED  ] 3 tests.", self.gtest("'Typed/*'", 0))

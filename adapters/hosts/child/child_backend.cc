@@ -190,6 +190,8 @@ Result<std::vector<Entry>> ChildBackend::drain(std::string_view topic, std::stri
 
 bool ChildBackend::adapter_has_exited() const { return child_->adapter_has_exited(); }
 
+bool ChildBackend::has_ended_from_outside() const { return child_->has_ended_from_outside(); }
+
 std::optional<std::string> ChildBackend::went_down() const { return child_->went_down(); }
 
 std::optional<StoreFailure> ChildBackend::failure() const {
@@ -208,7 +210,8 @@ Result<void> ChildBackend::restart(const std::function<Result<void>()>& meanwhil
   Result<void> done = meanwhile();
   const bool is_started = done.has_value();
   if (is_started) done = child_->reset(run_);
-  const bool has_exited = is_started && done.has_error() && child_->went_down();
+  const bool has_exited =
+      is_started && done.has_error() && child_->went_down() && !has_ended_from_outside();
   {
     const std::lock_guard lock(mutex_);
     if (has_exited && !failure_) {

@@ -63,6 +63,7 @@ class ChildBackend : public Backend,
                                                  Runtime& runtime) override;
   [[nodiscard]] std::optional<std::string> went_down() const override;
   [[nodiscard]] bool adapter_has_exited() const override;
+  [[nodiscard]] bool has_ended_from_outside() const override;
   [[nodiscard]] std::optional<StoreFailure> failure() const override;
   [[nodiscard]] Result<void> crash_and_restart(std::string_view node, Runtime& runtime) override;
   [[nodiscard]] Result<void> lose_power(std::string_view node, Runtime& runtime) override;

@@ -265,6 +265,14 @@ bool ClusterBackend::adapter_has_exited() const {
   return nodes_ != nullptr && !nodes_->died() && program_->adapter_has_exited();
 }
 
+bool ClusterBackend::has_ended_from_outside() const {
+  if (nodes_ == nullptr) return false;
+  for (std::size_t i = 0; i < nodes_->places().size(); ++i) {
+    if (nodes_->server(i).has_ended_from_outside()) return true;
+  }
+  return program_->has_ended_from_outside();
+}
+
 std::optional<std::string> ClusterBackend::went_down() const {
   if (nodes_ == nullptr) return std::nullopt;
   const std::optional<std::string> dead = nodes_->died();

@@ -72,6 +72,7 @@ class ClusterBackend final : public Backend,
 
   [[nodiscard]] std::optional<std::string> went_down() const override;
   [[nodiscard]] bool adapter_has_exited() const override;
+  [[nodiscard]] bool has_ended_from_outside() const override;
   [[nodiscard]] std::optional<StoreFailure> failure() const override;
   [[nodiscard]] std::optional<std::string> interference() const override;
   [[nodiscard]] std::vector<ServerLog> server_logs() const override;

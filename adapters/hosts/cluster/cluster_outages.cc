@@ -240,7 +240,7 @@ Result<void> ClusterBackend::restart(const Outage& outage) {
   std::vector<std::size_t> indices;
   for (const std::string& node : outage.nodes) indices.push_back(index_of(node));
   Result<void> up = nodes_->restart(indices);
-  if (up.has_value()) return up;
+  if (up.has_value() || has_ended_from_outside()) return up;
   for (const std::string& node : outage.nodes) {
     const Server& server = nodes_->server(index_of(node));
     const std::lock_guard lock(mutex_);

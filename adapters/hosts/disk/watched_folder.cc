@@ -187,6 +187,11 @@ std::optional<std::string> WatchedFolder::disarm() {
   return held;
 }
 
+void WatchedFolder::freeze() {
+  const std::lock_guard lock(impl_->mutex);
+  impl_->is_frozen = true;
+}
+
 bool WatchedFolder::hold_synchronous_write(std::chrono::nanoseconds limit) {
   std::unique_lock lock(impl_->mutex);
   if (!impl_->writes_synchronously) return false;

@@ -74,6 +74,9 @@ class WatchedFolder {
   /// Ends the aim. If the point was reached, waits for `kill` and says where it fell: "before fsync
   /// of 000003.log". `lose_power`, `keep_everything` or `clear` has to follow then.
   [[nodiscard]] std::optional<std::string> disarm();
+  /// Holds all later calls, so that no process of the store can save anything when another one
+  /// dies.
+  void freeze();
   /// If the store makes synchronous writes, waits up to `limit` for the next one, and holds it and
   /// all later calls. If that happened, the caller kills the store, and `lose_power` can tear it.
   [[nodiscard]] bool hold_synchronous_write(std::chrono::nanoseconds limit);

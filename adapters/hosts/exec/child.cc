@@ -15,6 +15,8 @@
 
 #include "adapters/hosts/exec/debug_terminal.h"
 #include "adapters/support/servers/child_process.h"
+#include "adapters/support/servers/outside_end.h"
+#include "adapters/support/servers/process_tree.h"
 #include "adapters/support/servers/programs.h"
 #include "harness/run/schedule/loop/event_loop.h"
 #include "harness/store/simulated.h"
@@ -147,15 +149,31 @@ class Child::Process {
     std::exchange(guard_, nullptr)->wait();
     terminal_.reset();
   }
+  void crash() {
+    if (is_unreaped() && process_tree::members(program_->id()).size() > 1) {
+      ::kill(-guard_->id(), SIGSTOP);  // also those that have lost their parents
+      process_tree::kill(program_->id());
+    }
+    kill();
+  }
   // The guard has to stay awake.
   void pause(bool is_paused) const {
     if (guard_ == nullptr) return;
+    if (is_unreaped()) {
+      for (const pid_t pid : process_tree::members(program_->id()))
+        ::kill(pid, is_paused ? SIGSTOP : SIGCONT);
+    }
     ::kill(-guard_->id(), is_paused ? SIGSTOP : SIGCONT);
     ::kill(guard_->id(), SIGCONT);
   }
   [[nodiscard]] ChildProcess& program() const { return *program_; }
 
  private:
+  /// Whether the program's number is still its own.
+  [[nodiscard]] bool is_unreaped() const {
+    return program_ != nullptr && !program_->exit_code() && program_->signal() == 0;
+  }
+
   // Leads the group, so that its number is nobody else's for as long as it may be killed.
   std::unique_ptr<ChildProcess> guard_{};
   std::unique_ptr<ChildProcess> program_{};
@@ -167,7 +185,7 @@ Child::Child() = default;
 pid_t Child::id() const { return process_->program().id(); }
 
 Child::~Child() {
-  end(Clock::now());
+  crash();
   close_all({input_, output_, words_, life_});
 }
 
@@ -290,6 +308,16 @@ void Child::kill() {
   if (process_ == nullptr || !how_.empty()) return;
   process_->kill();
   how_ = "was killed";
+}
+
+void Child::crash() {
+  if (process_ != nullptr && how_.empty()) process_->crash();
+  kill();
+}
+
+bool Child::has_ended_from_outside() const {
+  return is_end_from_outside(signal_, exit_code_) ||
+         ((signal_ != 0 || exit_code_.value_or(0) != 0) && is_temporary_disk_full());
 }
 
 void Child::pause(bool is_paused) { process_->pause(is_paused); }

@@ -57,6 +57,8 @@ class Child {
   std::string end(Clock::time_point deadline);
   /// SIGKILL to its group, before it can hear of anything: it must not get to clean up.
   void kill();
+  /// The same, and to its descendants in other groups. The destructor does that.
+  void crash();
   /// Stops its processes, or lets them go on.
   void pause(bool is_paused);
   /// For poll(2): it is readable if `read_line` can get more than it has buffered.
@@ -64,6 +66,10 @@ class Child {
   /// After `end`, if it ended by itself: the signal, or else 0, and the exit code.
   [[nodiscard]] int signal() const { return signal_; }
   [[nodiscard]] std::optional<int> exit_code() const { return exit_code_; }
+  /// After `end`: whether a user, a limit or a full disk ended it, and not its own code.
+  [[nodiscard]] bool has_ended_from_outside() const;
+  /// Whether no more lines will come. The last one that was read may be cut off.
+  [[nodiscard]] bool has_closed_output() const { return ended_; }
   /// Whether it has nothing left to be read, and every thread of it waits for another one or for
   /// input, without a time limit. False where that cannot be seen.
   [[nodiscard]] bool is_stuck() const;

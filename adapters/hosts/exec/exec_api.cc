@@ -4,8 +4,9 @@
 
 #include <algorithm>
 #include <cmath>
-#include <cstdio>
+#include <filesystem>
 #include <map>
+#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -15,9 +16,11 @@
 #include "checker/model/model.h"
 #include "checker/model/table_offer.h"
 #include "checker/visible.h"
+#include "harness/report/annotation.h"
 #include "harness/store/call_breakpoint.h"
 #include "harness/store/output_marks.h"
 #include "harness/store/table/store_error.h"
+#include "harness/support/files/files.h"
 #include "harness/support/secrets.h"
 #include "harness/workload/table/network/network_offer.h"
 #include "harness/workload/table/offer.h"
@@ -155,8 +158,8 @@ void ExecApi::declare_disposable() {
 
 void ExecApi::warn_once(const std::string& text) {
   if (std::exchange(has_warned_, true)) return;
-  fmt::print(stderr, "causalcheck: {}: warning: {}\n", channel_.spec(),
-             visible(error_text(text).text()));
+  print_to_stderr(fmt::format("causalcheck: {}: warning: {}\n", channel_.spec(),
+                              visible(error_text(text).text())));
 }
 
 Result<void> ExecApi::reset(const RunInfo& run, std::chrono::nanoseconds wait) {
@@ -164,6 +167,7 @@ Result<void> ExecApi::reset(const RunInfo& run, std::chrono::nanoseconds wait) {
   repeats_lost_stretch_ = std::exchange(has_lost_stretch_, false);
   has_hung_ = has_failed_between_runs_ = is_open_ = false;
   cascade_.reset();
+  journal_ = run.journal;
   if (!run.api_options && guard_) {
     cascade_ = run;
     guard_->note_cascade();
@@ -201,6 +205,8 @@ Result<Datum> ExecApi::open_store(const RunInfo& run, const std::string& prefix,
     if (offer_["network"].is_object()) {
       out.key("seed").number(run.network_seed);
       out.key("trace").truth(run.traces_messages);
+      if (run.burst_max > 0) out.key("burst").number(run.burst_max);
+      if (!run.journal.empty()) out.key("journal").text(run.journal);
     }
     out.close('}');
     return finish_line(out);
@@ -398,8 +404,12 @@ Result<void> ExecApi::run_network(const std::vector<NetworkStep>& steps, Network
   });
   if (answer.has_error()) {
     channel_.end_if_silent();
+    if (const Attempt<std::string> lines = read_file(journal_))
+      report = read_network_journal(*lines);
     return answer.error();
   }
+  if (std::error_code ignored; !journal_.empty())
+    std::filesystem::resize_file(journal_, 0, ignored);
   report = read_network_report(answer->api, steps);
   return {};
 }

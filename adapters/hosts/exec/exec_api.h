@@ -91,7 +91,8 @@ class ExecApi final : public OffersApi {
   std::function<Result<void>()> reopen_{};
   std::function<Result<ExecApi*>(ClientId)> route_{};
   std::vector<std::string> nodes_{};
-  bool is_open_ = false;  // for calls of the whole API
+  std::string journal_{};  // as in RunInfo
+  bool is_open_ = false;   // for calls of the whole API
   bool is_in_cluster_ = false;
   std::optional<RunInfo> cascade_{};  // the current run, if it is no script
   bool has_failed_between_runs_ = false;

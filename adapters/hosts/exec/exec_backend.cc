@@ -13,6 +13,7 @@
 #include "adapters/hosts/exec/turns_backend.h"
 #include "checker/judge/failure_cause.h"
 #include "harness/campaign/runner_report.h"
+#include "harness/report/annotation.h"
 #include "harness/store/table/store_error.h"
 #include "harness/support/secrets.h"
 #include "harness/workload/plan/script_rules.h"
@@ -148,9 +149,8 @@ void ExecBackend::remove_last_keys() noexcept {
       return;
     api_.remove_keys();
   } catch (const std::exception& error) {
-    static_cast<void>(
-        std::fprintf(stderr, "causalcheck: warning: keys of the test may stay in the store: %s\n",
-                     error.what()));
+    print_to_stderr(std::string("causalcheck: warning: keys of the test may stay in the store: ") +
+                    error.what() + '\n');
   }
 }
 
@@ -171,6 +171,13 @@ bool ExecBackend::adapter_has_exited() const {
   if (!channel_->has_exited()) return false;
   const std::optional<StoreFailure> failed = failure();
   return !failed || failed->may_follow_fault;
+}
+
+bool ExecBackend::has_ended_from_outside() const {
+  const std::lock_guard lock(starting_);
+  return channel_->has_ended_from_outside() ||
+         std::ranges::any_of(of_clients_,
+                             [](const auto& one) { return one.second->has_ended_from_outside(); });
 }
 
 std::optional<std::string> ExecBackend::went_down() const {

@@ -76,6 +76,7 @@ class ExecBackend : public Backend,
 
   [[nodiscard]] std::optional<std::string> went_down() const override;
   [[nodiscard]] bool adapter_has_exited() const override;
+  [[nodiscard]] bool has_ended_from_outside() const override;
   /// That a node answered `restart` with an error or not at all, or that the program exited then.
   [[nodiscard]] std::optional<StoreFailure> failure() const override;
   /// What the program wrote to standard error in the last run.

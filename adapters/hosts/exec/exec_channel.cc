@@ -4,13 +4,14 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <filesystem>
 #include <utility>
 
 #include "adapters/hosts/exec/lock_step/step_protocol.h"
+#include "adapters/support/servers/outside_end.h"
 #include "harness/campaign/runner_report.h"
 #include "harness/formats/json/json_datum.h"
 #include "harness/formats/json/json_text.h"
+#include "harness/report/annotation.h"
 #include "harness/run/schedule/loop/event_loop.h"
 #include "harness/store/output_marks.h"
 #include "harness/store/simulated.h"
@@ -94,17 +95,6 @@ Error error_with_frames(ErrorCode code, std::string_view text, const ErrorFacts&
   return error;
 }
 
-// Stores keep their files there. A program that exits may have removed a few of them.
-bool is_temporary_disk_full() {
-  constexpr std::uintmax_t kBytesLeast = 256U << 10U;
-  std::error_code error;
-  const std::filesystem::space_info space =
-      std::filesystem::space(std::filesystem::temp_directory_path(error), error);
-  return !error && space.capacity > 0 && space.available < kBytesLeast;
-}
-
-constexpr const char* kFullDisk = "the disk of temporary files (TMPDIR) is full";
-
 Error exited_error(bool lacked_space) {
   return Error(ErrorCode::kUnavailable,
                lacked_space || is_temporary_disk_full() ? kFullDisk : "the adapter has exited");
@@ -116,9 +106,9 @@ ExecChannel::~ExecChannel() {
   const bool had_report = sanitizer_report().has_value();
   stop();
   if (had_report || !earlier_report_) return;
-  std::fprintf(stderr,
-               "causalcheck: %s: warning: at the adapter's exit, a sanitizer reported: %s\n",
-               spec_.c_str(), earlier_report_->c_str());
+  print_to_stderr("causalcheck: " + spec_ +
+                  ": warning: at the adapter's exit, a sanitizer reported: " + *earlier_report_ +
+                  '\n');
 }
 
 std::int64_t ExecChannel::milliseconds_of(std::chrono::nanoseconds wait) {
@@ -170,7 +160,9 @@ void ExecChannel::stop() {
     const auto deadline = Clock::now() + wait;
     static_cast<void>(child_->write(plain_line(call, "shutdown"), deadline));
     const std::string how = child_->end(deadline);
-    if (has_verdict && child_->exit_code() != 0) {
+    if (has_verdict && child_->exit_code() != 0 && child_->has_ended_from_outside()) {
+      setup_.runner->add_outside_end(how);
+    } else if (has_verdict && child_->exit_code() != 0) {
       const bool has_ended = child_->exit_code() || child_->signal() != 0;
       setup_.runner->add_failure(
           runner_failure_text(*child_, has_ended ? how : "did not finish its teardown in time"));
@@ -190,7 +182,8 @@ void ExecChannel::kill() {
     was_killed_ = true;
     has_exited_ = false;
     lose_waiting();
-    child_->kill();
+    // An adapter may have detached a server on purpose. A hosted store crashes as a whole.
+    gate_ == nullptr ? child_->kill() : child_->crash();
     news_.notify_all();
   }
   // Nobody uses it any more: who writes or reads finds its end.
@@ -330,9 +323,9 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
     read_until(lock, std::min(deadline, Clock::now() + kQuietStart), done);
     if (!done() && alive_ && Clock::now() < deadline) {
       const auto left = std::chrono::ceil<std::chrono::seconds>(deadline - Clock::now());
-      fmt::print(stderr,
-                 "causalcheck: {}: the adapter has not responded yet; waiting {} s more{}\n", spec_,
-                 left.count(), why_no_answer());
+      print_to_stderr(
+          fmt::format("causalcheck: {}: the adapter has not responded yet; waiting {} s more{}\n",
+                      spec_, left.count(), why_no_answer()));
     }
   }
   read_until(lock, deadline + kGrace, done);
@@ -408,6 +401,7 @@ Result<void> ExecChannel::converse(const std::string& line,
         said.size() > Child::kLineBytesMax ? Refusal::because(Child::kLineTooLong) : take(said);
     if (!is_last) break_off(said, is_last.error().text);
     throw_if_broken();
+    if (!is_last) return loss_error(how_ + last_words());
     if (*is_last) return {};
   }
   if (got == Child::Got::kEnd) {
@@ -524,9 +518,14 @@ void ExecChannel::take_line(const std::string& line) {
 }
 
 void ExecChannel::break_off(const std::string& line, const std::string& why) {
+  // A kill may have cut the line off.
+  if (child_->has_closed_output()) {
+    std::string how = child_->end(Clock::now() + kTimeToExit);
+    if (child_->has_ended_from_outside()) return note_end(std::move(how));
+  }
   alive_ = false;
   lose_waiting();
-  child_->end(Clock::now());
+  child_->kill();
   how_ = "was killed for invalid output";
   has_exited_ = false;
   // A library has written this line from the user's declarations.
@@ -578,8 +577,8 @@ void ExecChannel::note_end(std::string how) {
   if (expects_exits_ || exits_printed_ == kExitsPrintedMax) return;
   std::string said = how_ + last_words();
   const bool again = said == said_at_end_;
-  fmt::print(stderr, "causalcheck: {}: the adapter {}\n", spec_,
-             again ? how_ + ", and said the same as before" : said);
+  print_to_stderr(fmt::format("causalcheck: {}: the adapter {}\n", spec_,
+                              again ? how_ + ", and said the same as before" : said));
   said_at_end_ = std::move(said);
   if (++exits_printed_ == kExitsPrintedMax) {
     fmt::print(stderr, "causalcheck: further exits of the adapter are not printed\n");

@@ -106,6 +106,7 @@ class ExecChannel {
   [[nodiscard]] std::string crash_line(const ChildEnd& end) const;
   /// Whether the child has exited, or died of a signal that we did not send.
   [[nodiscard]] bool has_exited() const;
+  [[nodiscard]] bool has_ended_from_outside() const;
   /// Asks the child to shut down, and waits for its exit. No request is open. Errors: as of `ask`.
   [[nodiscard]] Result<void> shut_down(std::chrono::nanoseconds wait);
   /// If a request ran out of time: waits until it is answered after all, or the child hangs.

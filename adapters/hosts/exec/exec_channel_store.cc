@@ -1,22 +1,17 @@
 // What an ExecChannel does for a store whose process the harness restarts itself.
 #include <algorithm>
-#include <csignal>
 #include <utility>
 
 #include "adapters/hosts/exec/crash_text.h"
 #include "adapters/hosts/exec/exec_channel.h"
 #include "adapters/hosts/exec/script_frames.h"
+#include "adapters/support/servers/outside_end.h"
 #include "checker/judge/failure_cause.h"
 #include "harness/support/secrets.h"
 
 namespace causalcheck {
 
-bool ChildEnd::is_from_outside() const {
-  constexpr int kShellSignalBase = 128;
-  const int by = signal != 0 ? signal : code.value_or(0) - kShellSignalBase;
-  return lacked_space || by == SIGXCPU || by == SIGXFSZ || by == SIGKILL || by == SIGTERM ||
-         by == SIGINT || by == SIGHUP;
-}
+bool ChildEnd::is_from_outside() const { return lacked_space || is_end_from_outside(signal, code); }
 
 std::string ChildEnd::in_one_line() const {
   const std::string text = cause.empty() ? last_lines_of(words) : cause;
@@ -53,6 +48,11 @@ std::optional<ChildEnd> ExecChannel::end() const {
   const std::lock_guard lock(mutex_);
   if (child_ == nullptr || alive_) return std::nullopt;
   return end_of_child();
+}
+
+bool ExecChannel::has_ended_from_outside() const {
+  const std::lock_guard lock(mutex_);
+  return child_ != nullptr && !alive_ && has_exited_ && child_->has_ended_from_outside();
 }
 
 std::string ExecChannel::crash_line(const ChildEnd& end) const {

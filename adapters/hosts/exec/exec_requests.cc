@@ -83,6 +83,8 @@ ExecRequest request_of(const json& line) {
       line["api"].at("options").get_to(request.options.emplace());
       request.network_seed = line["api"].value("seed", 0U);
       request.traces_messages = line["api"].value("trace", false);
+      request.burst_max = line["api"].value("burst", 0U);
+      request.journal = line["api"].value("journal", "");
       request.marks_output = line["api"].value("marks", false);
     }
   } else if (request.op == "open") {

@@ -46,6 +46,8 @@ struct ExecRequest {
   Datum network_steps{};
   std::uint32_t network_seed = 0;
   bool traces_messages = false;
+  std::uint32_t burst_max = 0;
+  std::string journal{};
   bool marks_output = false;
   bool stops = false;  // in a debugger, before it is performed
   [[nodiscard]] bool writes() const;

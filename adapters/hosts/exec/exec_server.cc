@@ -31,6 +31,7 @@
 #include "harness/store/output_marks.h"
 #include "harness/store/table/api_backend.h"
 #include "harness/store/table/user_code.h"
+#include "harness/support/current_exception.h"
 
 namespace causalcheck {
 namespace {
@@ -190,8 +191,9 @@ class Server {
   void guarded(std::uint64_t id, const std::function<void()>& answer) {
     try {
       answer();
-    } catch (const std::exception& error) {
-      answers_.give(error_answer(id, Error(ErrorCode::kConnectionLost, error.what())));
+    } catch (...) {
+      answers_.give(
+          error_answer(id, Error(ErrorCode::kConnectionLost, text_of_current_exception())));
     }
   }
 
@@ -201,6 +203,8 @@ class Server {
     if (api_ != nullptr) run.api_options = request.options;
     run.network_seed = request.network_seed;
     run.traces_messages = request.traces_messages;
+    run.burst_max = request.burst_max;
+    run.journal = request.journal;
     output_is_marked = request.marks_output;
     if (request.marks_output) {
       // Only now: the fingerprint of an abort has the last lines that reached the file.

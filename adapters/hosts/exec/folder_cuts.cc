@@ -263,6 +263,7 @@ Result<void> FolderCuts::cut_and_recover(FaultKind kind, Runtime& runtime) {
   last_cut_ = "the store was down already";
   if (is_down()) return {};
   is_restarting_ = true;
+  folder_->freeze();
   take_down();
   const std::optional<ChildEnd> end = process_.end();
   const bool has_exited = end && !end->was_killed;

@@ -6,8 +6,10 @@
 #include <string>
 #include <string_view>
 
+#include "adapters/hosts/exec/adapter_line.h"
 #include "adapters/hosts/exec/call_frames.h"
 #include "harness/backend.h"
+#include "harness/formats/json/json_datum.h"
 
 namespace causalcheck {
 namespace {
@@ -98,6 +100,21 @@ void require_of_report(bool holds, const char* what) {
   if (holds) return;
   throw AdapterMisuse(std::string("the adapter's response to network needs ") + what +
                       "; see docs/spec/network-protocol.md");
+}
+
+void add_traced(std::string_view list, const Datum& row, NetworkReport& report) {
+  if (list == "sends") {
+    report.sends.push_back({moment_at(row, 0), whole_at(row, 2), whole_at(row, 3), whole_at(row, 4),
+                            row.at(5).text()});
+  } else if (list == "receipts") {
+    report.receipts.push_back({moment_at(row, 0), whole_at<Position>(row, 2)});
+  } else if (list == "notes") {
+    const auto kind = static_cast<std::size_t>(std::ranges::find(kNoteNames, row.at(3).text()) -
+                                               kNoteNames.begin());
+    require_of_report(kind < kNoteNames.size(), "a known kind for each note");
+    report.notes.push_back({moment_at(row, 0), whole_at(row, 2),
+                            static_cast<NetworkEvent::Kind>(kFirstNote + kind), row.at(4).text()});
+  }
 }
 
 /// Ticks out of order would accuse a correct store, and a run would wait for ever for a clock that
@@ -219,30 +236,35 @@ NetworkReport read_network_report(const Datum& frame, const std::vector<NetworkS
   }
   const Datum& hits = frame["hits"];
   for (std::size_t i = 0; i < hits.items().size(); ++i) report.hits.push_back(whole_at(hits, i));
-  for (const Datum& row : frame["sends"].items()) {
-    report.sends.push_back({moment_at(row, 0), whole_at(row, 2), whole_at(row, 3), whole_at(row, 4),
-                            row.at(5).text()});
+  for (const char* const list : {"sends", "receipts", "notes"}) {
+    for (const Datum& row : frame[list].items()) add_traced(list, row, report);
   }
-  for (const Datum& row : frame["receipts"].items())
-    report.receipts.push_back({moment_at(row, 0), whole_at<Position>(row, 2)});
   for (const Datum& row : frame["passed"].items())
     report.passed.push_back({whole_at(row, 0), whole_at<Position>(row, 1), whole_at(row, 2)});
   if (const Datum& failure = frame["failure"]; failure.is_list())
     report.failure = {whole_at(failure, 0), reply_of_problem(failure, 1)};
   if (frame["storm"].is_number()) report.storm = whole_at(Datum::of_list({frame["storm"]}), 0);
-  for (const Datum& row : frame["notes"].items()) {
-    const auto kind = static_cast<std::size_t>(std::ranges::find(kNoteNames, row.at(3).text()) -
-                                               kNoteNames.begin());
-    require_of_report(kind < kNoteNames.size(), "a known kind for each note");
-    report.notes.push_back({moment_at(row, 0), whole_at(row, 2),
-                            static_cast<NetworkEvent::Kind>(kFirstNote + kind), row.at(4).text()});
-  }
   if (const Datum& broken = frame["broken"]; broken.is_list())
     report.broken = {whole_at(broken, 0), broken.at(1).text()};
   report.has_syncs = frame["syncs"].is_true();
   // Earlier libraries do not say so.
   report.has_full_queue = frame["full"].is_true() || (report.storm && report.depth < kStormDepth);
   check_moments(report, steps);
+  return report;
+}
+
+NetworkReport read_network_journal(std::string_view lines) {
+  NetworkReport report;
+  // The last line may be cut off.
+  for (std::size_t end = 0; (end = lines.find('\n')) != std::string_view::npos;
+       lines.remove_prefix(end + 1)) {
+    const Datum line = parse_datum(without_lone_surrogates(lines.substr(0, end)));
+    const Datum& row = line.at(1);
+    if (!row.is_list()) continue;
+    add_traced(line.at(0).text(), row, report);
+    if (line.at(0) == "node") report.last_node = whole_at(row, 2);
+    report.now = moment_at(row, 0);
+  }
   return report;
 }
 

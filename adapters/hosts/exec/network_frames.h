@@ -1,6 +1,7 @@
 #pragma once
 
 #include <deque>
+#include <string_view>
 #include <vector>
 
 #include "harness/formats/json/json_writer.h"
@@ -19,5 +20,7 @@ void write_network_steps(JsonWriter& out, const std::vector<NetworkStep>& steps,
 /// Throws AdapterMisuse unless `frame` can be the response to `steps`.
 [[nodiscard]] NetworkReport read_network_report(const Datum& frame,
                                                 const std::vector<NetworkStep>& steps);
+/// The trace in the lines of a journal, its last node, and as `now` its last moment.
+[[nodiscard]] NetworkReport read_network_journal(std::string_view lines);
 
 }  // namespace causalcheck

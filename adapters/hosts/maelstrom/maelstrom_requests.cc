@@ -39,9 +39,9 @@ class LogConsumer : public std::enable_shared_from_this<LogConsumer> {
 
  private:
   void send(json body, void (LogConsumer::*then)(const json&)) {
-    program_.request(std::move(body), [self = shared_from_this(), then](const json& response) {
-      ((*self).*then)(response);
-    });
+    program_.request(
+        client_, std::move(body),
+        [self = shared_from_this(), then](const json& response) { ((*self).*then)(response); });
   }
 
   void on_messages(const json& response) {
@@ -83,6 +83,7 @@ class LogConsumer : public std::enable_shared_from_this<LogConsumer> {
   }
 
   NodeProgram& program_;  // its open requests end with it
+  const std::shared_ptr<MaelstromClient> client_ = program_.caller();
   std::size_t batch_;
   const std::function<void(ApiReply)> finish_ = defer_current_call();
   // By key.
@@ -100,7 +101,7 @@ Datum call_program(NodeProgram& program, json body, ReadResult read) {
                ? reply_of_error(response)
                : ApiReply{ApiReply::Status::kOk, read(response)});
   };
-  program.request(std::move(body), std::move(on_response));
+  program.request(program.caller(), std::move(body), std::move(on_response));
   return {};
 }
 

@@ -15,6 +15,7 @@
 #include "checker/judge/maelstrom/workload.h"
 #include "checker/visible.h"
 #include "harness/store/network_steps.h"
+#include "harness/store/nodes/node_network.h"
 #include "harness/support/secrets.h"
 
 namespace causalcheck {
@@ -89,7 +90,7 @@ NodeProgram::~NodeProgram() {
   std::ranges::replace(all_.running_, this, nullptr);
   std::erase_if(all_.open_, [this](const auto& one) { return one.second.program == this; });
   std::erase_if(all_.in_flight_, [this](const auto& one) { return one.sender == this; });
-  child_->kill();
+  child_->crash();
   keep_log();
 }
 
@@ -99,13 +100,24 @@ void NodeProgram::keep_log() {
   if (log.size() > kLogBytesMax) log.erase(0, log.size() - kLogBytesMax);
 }
 
-// As in Maelstrom, requests to different nodes may have the same msg_id.
-void NodeProgram::request(json body, OnResponse on_response) {
-  const std::string client = fmt::format("c{}", ++all_.clients_);
-  body["msg_id"] = ++all_.requests_[id_];
-  write(json{{"id", ++all_.messages_}, {"src", client}, {"dest", name_}, {"body", body}}.dump());
-  all_.open_[client] = {this, std::make_shared<const json>(std::move(body)), std::move(on_response),
-                        all_.clock_ms_, all_.starved_ms_};
+std::shared_ptr<MaelstromClient> NodeProgram::caller() {
+  std::shared_ptr<MaelstromClient>& client = all_.callers_[id_][client_of_current_call()];
+  if (client == nullptr || client->is_waiting) client = all_.new_client();
+  return client;
+}
+
+void NodeProgram::request(const std::shared_ptr<MaelstromClient>& client, json body,
+                          OnResponse on_response) {
+  client->is_waiting = true;
+  body["msg_id"] = ++client->requests;
+  write(json{{"id", ++all_.messages_}, {"src", client->name}, {"dest", name_}, {"body", body}}
+            .dump());
+  all_.open_[client->name] = {this,
+                              client,
+                              std::make_shared<const json>(std::move(body)),
+                              std::move(on_response),
+                              all_.clock_ms_,
+                              all_.starved_ms_};
 }
 
 // A pipe takes a piece of up to PIPE_BUF bytes whole or not at all.
@@ -134,10 +146,16 @@ bool NodeProgram::read() {
   if (has_ended_) return false;
   std::string line;
   const Child::Got got = child_->read_line(line, {});
-  if (got == Child::Got::kLine) all_.route(*this, std::move(line));
-  if (got == Child::Got::kEnd) {
+  // A kill may have cut the last line off.
+  const std::string how = child_->has_closed_output() ? how_it_ended() : "";
+  if (child_->has_ended_from_outside()) {
     has_ended_ = true;
-    fail(how_it_ended());
+    all_.outside_end_ = name_ + " was ended from outside: " + how.substr(0, how.find(':'));
+  } else if (got == Child::Got::kLine) {
+    all_.route(*this, std::move(line));
+  } else if (got == Child::Got::kEnd) {
+    has_ended_ = true;
+    fail(how);
   }
   return got != Child::Got::kTooLate;
 }
@@ -154,7 +172,7 @@ NodePrograms::NodePrograms(NodeProgramOptions options, std::string folder)
       folder_(std::move(folder)),
       running_(static_cast<std::size_t>(options_.count)),
       earlier_logs_(running_.size()),
-      requests_(running_.size()) {
+      callers_(running_.size()) {
   for (std::uint32_t node = 0; node < running_.size(); ++node) names_.push_back(node_name(node));
 }
 
@@ -180,18 +198,22 @@ std::shared_ptr<NodeProgram> NodePrograms::start(NodeContext& context) {
   return program;
 }
 
+std::shared_ptr<MaelstromClient> NodePrograms::new_client() {
+  return std::make_shared<MaelstromClient>(MaelstromClient{fmt::format("c{}", clients_++)});
+}
+
 void NodePrograms::prepare(const std::vector<NodeProgram*>& programs, json body) {
   const std::string type = body.at("type");
   const auto waiting = std::make_shared<std::vector<NodeProgram*>>(programs);
   is_preparing_ = true;
   for (NodeProgram* const program : programs) {
     if (type == "init") body["node_id"] = program->name_;
-    program->request(body, [waiting, program, type](const json& response) {
+    program->request(new_client(), body, [waiting, program, type](const json& response) {
       if (response.at("type") == "error") throw MalformedResponse(type + " has to succeed");
       std::erase(*waiting, program);
     });
   }
-  for (std::chrono::duration<double> spent{}; !waiting->empty();) {
+  for (std::chrono::duration<double> spent{}; !waiting->empty() && outside_end_.empty();) {
     NodeProgram& first = *waiting->front();
     if (first.has_ended_) {
       throw AdapterMisuse(
@@ -267,6 +289,7 @@ void NodePrograms::respond(NodeProgram& from, const std::string& line, const jso
       body["in_reply_to"] != found->second.body->at("msg_id"))
     return;
   const OpenRequest open = std::move(open_.extract(found).mapped());
+  open.client->is_waiting = false;
   const std::string asked = open.body->at("type");
   const json type = body.value("type", json());
   if (type != asked + "_ok" && type != "error")
@@ -298,6 +321,7 @@ void NodePrograms::fail_request(const OpenRequest& open, const std::string& outc
 void NodePrograms::report_starvation(NetworkReport& report) const {
   report.starved_ms = starved_ms_;
   report.has_starved_call = has_starved_call_;
+  report.outside_end = outside_end_;
 }
 
 std::string NodePrograms::describe(const void* message) {

@@ -31,6 +31,13 @@ class MalformedResponse : public std::runtime_error {
 /// MalformedResponse or nlohmann::json::exception for a missing or wrong field.
 using OnResponse = std::function<void(const nlohmann::json& body)>;
 
+/// A client of one node, which has one request open at a time.
+struct MaelstromClient {
+  std::string name{};
+  std::int64_t requests = 0;  // its last msg_id
+  bool is_waiting = false;
+};
+
 /// One process, which is killed with this object.
 class NodeProgram {
  public:
@@ -39,8 +46,11 @@ class NodeProgram {
   NodeProgram(const NodeProgram&) = delete;
   NodeProgram& operator=(const NodeProgram&) = delete;
 
-  /// Sends the request of a new client. Any node may respond to it.
-  void request(nlohmann::json body, OnResponse on_response);
+  /// Who makes the current call. As in Maelstrom, a new one replaces a client that has timed out.
+  [[nodiscard]] std::shared_ptr<MaelstromClient> caller();
+  /// Any node may respond to it.
+  void request(const std::shared_ptr<MaelstromClient>& client, nlohmann::json body,
+               OnResponse on_response);
 
  private:
   friend class NodePrograms;
@@ -98,6 +108,7 @@ class NodePrograms {
 
   struct OpenRequest {
     NodeProgram* program = nullptr;
+    std::shared_ptr<MaelstromClient> client{};
     std::shared_ptr<const nlohmann::json> body{};
     OnResponse on_response{};
     std::int64_t sent_ms = 0;
@@ -112,6 +123,7 @@ class NodePrograms {
     std::shared_ptr<const nlohmann::json> message{};
   };
 
+  [[nodiscard]] std::shared_ptr<MaelstromClient> new_client();
   /// Sends each of `programs` the request, and waits for their success.
   void prepare(const std::vector<NodeProgram*>& programs, nlohmann::json body);
   /// Reads and writes what is ready, or else waits for output until `deadline`. True if it read.
@@ -129,7 +141,7 @@ class NodePrograms {
   // By node.
   std::vector<NodeProgram*> running_;  // null while it is down
   std::vector<std::string> earlier_logs_;
-  std::vector<std::int64_t> requests_;
+  std::vector<std::map<ClientId, std::shared_ptr<MaelstromClient>>> callers_;
 
   std::map<std::string, OpenRequest> open_{};  // by client
   std::deque<InFlight> in_flight_{};
@@ -147,6 +159,7 @@ class NodePrograms {
   Starvation starvation_{};
   std::int64_t starved_ms_ = 0;
   bool has_starved_call_ = false;
+  std::string outside_end_{};  // as in NetworkReport
 };
 
 }  // namespace causalcheck

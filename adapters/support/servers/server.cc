@@ -15,6 +15,7 @@
 #include <system_error>
 #include <utility>
 
+#include "adapters/support/servers/outside_end.h"
 #include "harness/formats/json/json_text.h"
 #include "harness/support/secrets.h"
 #include "harness/support/text/shell_word.h"
@@ -105,6 +106,17 @@ Result<void> Server::pause() { return nothing_of(supervisor_->ask("pause")); }
 Result<void> Server::resume() { return nothing_of(supervisor_->ask("resume")); }
 
 bool Server::alive() const { return state() == "alive"; }
+
+bool Server::has_ended_from_outside() const {
+  if (taken_down_) return false;
+  const Result<std::string> answer = supervisor_->ask("alive");
+  if (answer.has_error()) return true;  // the supervisor itself was ended
+  if (!answer->starts_with("ended ")) return false;
+  const int number = std::stoi(answer->substr(answer->rfind(' ')));
+  return is_temporary_disk_full() ||
+         (answer->starts_with("ended by signal") ? is_end_from_outside(number, std::nullopt)
+                                                 : is_end_from_outside(0, number));
+}
 
 std::string Server::state() const {
   const Result<std::string> answer = supervisor_->ask("alive");

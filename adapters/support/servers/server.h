@@ -58,6 +58,8 @@ class Server {
   [[nodiscard]] bool alive() const;
   /// Whether it has ended with exit code 0.
   [[nodiscard]] bool has_succeeded() const { return state() == "ended with exit code 0"; }
+  /// Whether a user, a limit or a full disk has ended it, and neither we nor its own code.
+  [[nodiscard]] bool has_ended_from_outside() const;
   /// "alive", "ended with exit code 1", "ended by signal 9".
   [[nodiscard]] std::string state() const;
   /// The end of its log.

@@ -18,7 +18,6 @@
 //
 // Whatever a server starts stays below this process (PR_SET_CHILD_SUBREAPER), also when it begins a
 // session of its own, as the processes of PostgreSQL do: "none is left" is what waitpid says.
-#include <dirent.h>
 #include <fcntl.h>
 #include <grp.h>
 #include <linux/loop.h>
@@ -41,25 +40,22 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
-#include <map>
-#include <set>
 #include <string>
 #include <string_view>
 #include <system_error>
 #include <vector>
 
+#include "adapters/support/servers/process_tree.h"
+
 namespace {
+
+namespace process_tree = causalcheck::process_tree;
 
 constexpr int kControl = 0;
 // Another supervisor may be about to kill what still uses a mount or a folder.
 constexpr int kInUseTries = 100;
 constexpr int kInUsePauseMs = 50;
 constexpr int kSweepPauseMs = 1;
-// A server that starts processes while it is stopped gets so many rounds.
-constexpr int kSignalRounds = 5;
-// Until its threads stand still; one that waits for a disk gets to it when that has answered.
-constexpr int kStopTries = 10000;
-constexpr int kStopPauseMs = 1;
 
 std::string reason(int error) { return std::generic_category().message(error); }
 
@@ -67,70 +63,6 @@ int number_of(std::string_view text, int otherwise) {
   int number = otherwise;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   return error == std::errc() && end == text.data() + text.size() ? number : otherwise;
-}
-
-/// What is in the file, as far as it can be read: a process in /proc may end at any time, which the
-/// standard library's streams report by an exception.
-std::string content_of(const std::string& path) {
-  std::string text;
-  // O_DSYNC does nothing here but pass the filter of adapters/hosts/disk, whose listener may be
-  // dead.
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_DSYNC);
-  if (file < 0) return text;
-  char some[4096];
-  for (ssize_t got = ::read(file, some, sizeof some); got > 0;
-       got = ::read(file, some, sizeof some)) {
-    text.append(some, static_cast<std::size_t>(got));
-  }
-  ::close(file);
-  return text;
-}
-
-struct Status {
-  char state = '?';
-  pid_t parent = 0;
-};
-
-/// Each process or thread with an entry in `folder`, which is /proc or some /proc/PID/task.
-std::map<pid_t, Status> statuses_in(const std::string& folder) {
-  std::map<pid_t, Status> found;
-  DIR* const entries = ::opendir(folder.c_str());
-  if (entries == nullptr) return found;
-  for (const dirent* entry = ::readdir(entries); entry != nullptr; entry = ::readdir(entries)) {
-    const pid_t pid = number_of(entry->d_name, 0);
-    if (pid <= 0) continue;
-    const std::string text = content_of(folder + "/" + entry->d_name + "/stat");
-    // "PID (NAME) STATE PARENT ...", and the name may hold anything.
-    const std::size_t name_end = text.rfind(')');
-    if (name_end == std::string::npos || name_end + 4 >= text.size()) continue;
-    const std::size_t begin = name_end + 4;
-    const std::string_view parent =
-        std::string_view(text).substr(begin, text.find(' ', begin) - begin);
-    found[pid] = {text[name_end + 2], number_of(parent, 0)};
-  }
-  ::closedir(entries);
-  return found;
-}
-
-/// No thread of this process runs: each is stopped, traced or dead.
-bool stands_still(pid_t pid) {
-  for (const auto& [thread, status] : statuses_in("/proc/" + std::to_string(pid) + "/task")) {
-    if (std::string_view("TtZX").find(status.state) == std::string_view::npos) return false;
-  }
-  return true;
-}
-
-/// All processes below this one, parents before their children.
-std::vector<pid_t> descendants() {
-  std::multimap<pid_t, pid_t> children;
-  for (const auto& [pid, status] : statuses_in("/proc")) children.emplace(status.parent, pid);
-  std::vector<pid_t> found{getpid()};
-  for (std::size_t i = 0; i < found.size(); ++i) {
-    const auto [begin, end] = children.equal_range(found[i]);
-    for (auto child = begin; child != end; ++child) found.push_back(child->second);
-  }
-  found.erase(found.begin());
-  return found;
 }
 
 /// The options of `mount` escape blanks and the like with three octal digits.
@@ -154,7 +86,7 @@ struct Mount {
 };
 
 std::vector<Mount> all_mounts() {
-  const std::string text = content_of("/proc/self/mounts");
+  const std::string text = process_tree::content_of("/proc/self/mounts");
   std::vector<Mount> found;
   for (std::size_t begin = 0; begin < text.size();) {
     const std::size_t end = std::min(text.find('\n', begin), text.size());
@@ -240,8 +172,7 @@ class Supervisor {
     const std::string operand = blank == std::string::npos ? "" : command.substr(blank + 1);
     if (verb == "start") return start();
     if (verb == "kill") return kill_all();
-    if (verb == "pause") return stop_all();
-    if (verb == "resume") return signal_all(SIGCONT);
+    if (verb == "pause" || verb == "resume") return pause(verb == "pause");
     if (verb == "alive") return "ok " + state_;
     if (verb == "mount" && operand.starts_with('/')) {
       mounts_.push_back(operand);
@@ -387,13 +318,8 @@ class Supervisor {
   }
 
   std::string kill_all() {
-    // One dies after the other, and who lives on for a moment may do what no crash of them all
-    // would let it: a commit of PostgreSQL that waits for its standby is shown to readers when the
-    // postmaster is dead. So all of them stand still first.
-    stop_all();
-    // All that can be seen at once; then whoever was born meanwhile: only own children, whose
-    // numbers cannot have gone to others.
-    for (const pid_t pid : descendants()) ::kill(pid, SIGKILL);
+    // Whoever is left after this is an own child, whose number cannot have gone to another process.
+    process_tree::kill(::getpid());
     while (true) {
       int status = 0;
       const pid_t pid = ::waitpid(-1, &status, WNOHANG);
@@ -402,7 +328,7 @@ class Supervisor {
       } else if (pid < 0 && errno == ECHILD) {
         return "ok";
       } else {
-        for (const auto& [child, its] : statuses_in("/proc")) {
+        for (const auto& [child, its] : process_tree::statuses_in("/proc")) {
           if (its.parent == ::getpid()) ::kill(child, SIGKILL);
         }
         await_child_end();
@@ -410,31 +336,10 @@ class Supervisor {
     }
   }
 
-  /// The signal is taken by one thread, which has to wake up for it, and only then do the others
-  /// hear of it: until then they go on answering.
-  std::string stop_all() {
-    std::string answer = signal_all(SIGSTOP);
-    int tries = 0;
-    for (const pid_t pid : descendants()) {
-      while (!stands_still(pid) && ++tries < kStopTries) ::poll(nullptr, 0, kStopPauseMs);
-    }
-    if (tries < kStopTries) return answer;
-    return "error it does not stand still";
-  }
-
-  std::string signal_all(int signal) {
+  [[nodiscard]] std::string pause(bool is_paused) const {
     if (server_ == 0) return "error it does not run";
-    std::set<pid_t> done;
-    for (int round = 0; round < kSignalRounds; ++round) {
-      bool news = false;
-      for (const pid_t pid : descendants()) {
-        if (!done.insert(pid).second) continue;
-        ::kill(pid, signal);
-        news = true;
-      }
-      if (!news) break;
-    }
-    return "ok";
+    if (!is_paused) process_tree::resume(::getpid());
+    return !is_paused || process_tree::stop(::getpid()) ? "ok" : "error it does not stand still";
   }
 
   std::vector<std::string> words_;  // FOLDER LOG USER PROGRAM ARGUMENT...

@@ -272,7 +272,7 @@ bool NetworkDriver::flush() {
   if (!has_failed_ && !steps_.empty()) {
     NetworkReport report;
     if (const Result<void> done = api_.run_network(steps_, report); done.has_error()) {
-      record_error(done.error());
+      record_error(done.error(), std::move(report));
     } else {
       if (report.has_syncs && !contract_.kept_needs_sync) {
         throw AdapterMisuse(
@@ -417,7 +417,7 @@ void NetworkDriver::take_failure() {
                                        .ms = static_cast<double>(report_.now.ms),
                                        .text = std::move(text)});
   };
-  if (has_backlog()) {
+  if (has_backlog() || !report_.outside_end.empty()) {
     has_failed_ = true;
   } else if (report_.storm) {
     record_failure(
@@ -445,10 +445,20 @@ void NetworkDriver::record_failure(std::string kind, std::string detail) {
 }
 
 // The history needs a call that shows what ended the adapter.
-void NetworkDriver::record_error(const Error& error) {
+void NetworkDriver::record_error(const Error& error, NetworkReport journal) {
   has_failed_ = true;
   error_ = error;
   give_up_calls();
+  const bool has_journal = journal.last_node && journal.now.tick >= report_.now.tick;
+  if (has_journal) {
+    report_.now = journal.now;
+    report_.sends = std::move(journal.sends);
+    report_.receipts = std::move(journal.receipts);
+    report_.notes = std::move(journal.notes);
+    for (const NetworkReport::Send& send : report_.sends) report_.hits.push_back(send.fault);
+    take_messages();
+    record_changes();
+  }
   const Position at = position_at(report_.now) + 2;
   const Datum ms =
       Datum::of_number(static_cast<double>(std::max<std::int64_t>(steps_.front().ms, 1)));
@@ -464,6 +474,7 @@ void NetworkDriver::record_error(const Error& error) {
        0,
        at,
        at + 1});
+  if (has_journal) history_.api_calls.back().node = *journal.last_node % nodes_;
 }
 
 void NetworkDriver::record_fact(const char* name, const Datum& value) {

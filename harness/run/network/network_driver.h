@@ -97,7 +97,7 @@ class NetworkDriver {
   void begin_call(const NetworkStep& step, const NetworkMoment& at);
   void give_up(ClientId client, const NetworkMoment& at);
   void record_changes();
-  void record_error(const Error& error);
+  void record_error(const Error& error, NetworkReport journal);
   [[nodiscard]] static bool has(NodeMask nodes, std::uint32_t node) {
     return (nodes >> node & 1U) != 0;
   }

@@ -14,6 +14,7 @@
 #include "checker/judge/model_report.h"
 #include "checker/model/map_state.h"
 #include "checker/model/model.h"
+#include "checker/model/replicas.h"
 #include "harness/run/inconclusive.h"
 #include "harness/run/network/network_driver.h"
 #include "harness/run/network/network_ending.h"
@@ -28,6 +29,7 @@ namespace {
 // failure.
 constexpr std::uint32_t kWatchedDepth = 24;
 constexpr std::uint32_t kEndlessDepth = 2000;
+constexpr std::int64_t kWatchMs = 40;
 
 class NetworkScript {
  public:
@@ -35,7 +37,8 @@ class NetworkScript {
       : driver_(api, std::move(opened), options.is_stepwise, options.on_progress),
         lag_ms_(std::max<std::int64_t>(
             std::chrono::ceil<std::chrono::milliseconds>(options.lag_max).count(),
-            static_cast<std::int64_t>(driver_.contract().lag_ms))) {}
+            static_cast<std::int64_t>(driver_.contract().lag_ms))),
+        awaits_burst_(options.awaits_burst) {}
 
   NetworkRun run(const CallScript& script) && {
     calls().reserve(script.size() + 1);
@@ -57,17 +60,25 @@ class NetworkScript {
     } else {
       driver_.wait_for({});
     }
+    if (awaits_burst_) driver_.idle(kWatchMs);
     if (driver_.flush()) check_depth();
     const bool has_lost_request = driver_.error().has_value();
     if (failure_in(driver_.history()) != nullptr || has_lost_request) report_.reset();
     History history = driver_.finish();
-    if (driver_.has_backlog()) {
+    const std::string& outside_end = driver_.report().outside_end;
+    if (!outside_end.empty()) {
+      // The replicas have not had their time to converge.
+      history.api_calls.resize(model::settle_in(history));
+      report_ = judge_against_model(history);
+      cut_off_by(outside_end, *report_);
+    } else if (driver_.has_backlog()) {
       report_ = judge_against_model(history);
       cut_off_by(
           "a million messages have piled up behind a fault; make the nodes repeat them less often",
           *report_);
     }
-    return {std::move(history), std::move(report_), has_lost_request};
+    return {std::move(history), std::move(report_), has_lost_request,
+            driver_.report().storm && !driver_.has_backlog()};
   }
 
  private:
@@ -193,7 +204,6 @@ class NetworkScript {
   }
 
   void check_depth() {
-    constexpr std::int64_t kWatchMs = 40;
     if (driver_.contract().has_endless_messages) return;
     // A long chain that a fault has caused may have ended since.
     const std::uint32_t limit = driver_.report().depth + kEndlessDepth;
@@ -212,6 +222,7 @@ class NetworkScript {
 
   NetworkDriver driver_;
   const std::int64_t lag_ms_;
+  const bool awaits_burst_;
   std::uint32_t watched_depth_ = kWatchedDepth;
   std::optional<NetworkEnding> ending_{};
   bool has_older_ending_ = false;
@@ -223,6 +234,12 @@ class NetworkScript {
 NetworkRun run_on_network(const CallScript& script, OffersApi& api, History opened,
                           const NetworkRunOptions& options) {
   return NetworkScript(api, std::move(opened), options).run(script);
+}
+
+bool lacks_journal(const History& history) {
+  return std::ranges::any_of(history.api_calls, [](const ApiCall& call) {
+    return call.reply.fatal != FatalEnd::kNone && !call.node;
+  });
 }
 
 bool can_outlast(double shortest_timer_ms, double longest_timer_ms) {
@@ -245,10 +262,12 @@ std::string unrepeatable_node(const History& first, const History& second) {
   const auto [send, other_send] = std::ranges::mismatch(sends, others);
   const auto [call, other_call] = std::ranges::mismatch(std::span(first.api_calls).subspan(1),
                                                         std::span(second.api_calls).subspan(1));
-  // The steps of a reference come last, and a later run already knows some of them.
+  // The steps of a reference come last, and a later run already knows some of them. So does the
+  // end of the process, whose time only a traced run knows.
   const bool calls_differ = call != std::span(first.api_calls).end() &&
                             other_call != std::span(second.api_calls).end() &&
-                            call->invocation.verb != ApiVerb::kModel;
+                            call->invocation.verb != ApiVerb::kModel &&
+                            !(model::is_fatal(*call) && model::is_fatal(*other_call));
   const NetworkEvent* earlier = send == sends.end() ? nullptr : &*send;
   if (other_send != others.end() && (earlier == nullptr || other_send->ms < earlier->ms))
     earlier = &*other_send;

@@ -1,5 +1,6 @@
 #include "harness/store/nodes/node_network.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -8,6 +9,7 @@
 
 #include "harness/store/output_marks.h"
 #include "harness/store/table/user_code.h"
+#include "harness/support/files/files.h"
 #include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
@@ -19,6 +21,7 @@ constexpr std::size_t kStormEvents = 1'000'000;
 
 /// While a verb of a node runs: what `defer_current_call` does.
 thread_local const std::function<std::function<void(ApiReply)>()>* defer_call = nullptr;
+thread_local ClientId calling_client = 0;
 
 std::uint32_t mix_bits(std::uint32_t x) {
   x = (x ^ x >> 16U) * 0x21f0aaadU;
@@ -36,9 +39,7 @@ std::size_t checked_node_count(const NodeSet& set) {
   return static_cast<std::size_t>(set.count);
 }
 
-void mark_node(Position tick, std::int64_t clock, std::uint32_t node) {
-  if (output_is_marked) write_mark(fmt::format("{} {} {} {}", kMarkOfNode, tick, clock, node));
-}
+Datum row_number(std::uint64_t number) { return Datum::of_number(static_cast<double>(number)); }
 
 }  // namespace
 
@@ -49,10 +50,15 @@ std::function<void(ApiReply)> defer_current_call() {
   return (*defer_call)();
 }
 
-NodeNetwork::NodeNetwork(std::shared_ptr<const NodeSet> set, std::uint32_t seed, bool traces)
+ClientId client_of_current_call() { return calling_client; }
+
+NodeNetwork::NodeNetwork(std::shared_ptr<const NodeSet> set, const RunInfo& run)
     : set_(std::move(set)),
-      seed_(seed),
-      traces_(traces),
+      seed_(run.network_seed),
+      traces_(run.traces_messages),
+      burst_max_(std::max(run.burst_max, kStormSends)),
+      journal_(run.journal.empty() ? -1
+                                   : ::open(run.journal.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC)),
       nodes_(checked_node_count(*set_)),
       links_(nodes_.size() * nodes_.size()) {
   try {
@@ -179,7 +185,7 @@ std::optional<std::uint32_t> NodeNetwork::run_event(const Turn& turn) {
   events_[turn.event].is_cancelled = true;
   free_events_.push_back(turn.event);
   if (is_cancelled) return std::nullopt;
-  mark_node(tick_, clock_, event.node);
+  enter(event.node);
   if (!node.life->is_alive) {
     if (event.kind == kCall)
       end(event.number, {ApiReply::Status::kRejected, node_name(event.node) + " is down"});
@@ -243,14 +249,35 @@ void NodeNetwork::take_verdict(std::uint32_t id, const Datum& verdict) {
 }
 
 void NodeNetwork::note(std::uint32_t id, NetworkEvent::Kind kind, std::string text) {
-  if (traces_ && ++notes_ <= kSendsTraced)
-    told_.notes.push_back({{tick_, clock_}, id, kind, std::move(text)});
+  using enum NetworkEvent::Kind;
+  if (!traces_ || ++notes_ > kSendsTraced) return;
+  journal("notes", {row_number(id),
+                    kind == kState  ? "state"
+                    : kind == kSync ? "sync"
+                                    : "synced",
+                    text});
+  told_.notes.push_back({{tick_, clock_}, id, kind, std::move(text)});
+}
+
+void NodeNetwork::enter(std::uint32_t id) const {
+  if (output_is_marked) write_mark(fmt::format("{} {} {} {}", kMarkOfNode, tick_, clock_, id));
+  if (journal_.is_open()) journal("node", {row_number(id)});
+}
+
+void NodeNetwork::journal(const char* list, std::initializer_list<Datum> rest) const {
+  if (!journal_.is_open()) return;
+  std::string line = fmt::format(R"(["{}",[{},{})", list, tick_, clock_);
+  for (const Datum& item : rest) line += ',' + item.json();
+  static_cast<void>(write_all(journal_.get(), line + "]]\n"));  // a failure only shows less
 }
 
 void NodeNetwork::receive(const Event& event) {
   if (event.connection != link(event.number, event.node).connection) return;
   ++tick_;
-  if (event.sent != 0) told_.receipts.push_back({{tick_, clock_}, event.sent});
+  if (event.sent != 0) {
+    told_.receipts.push_back({{tick_, clock_}, event.sent});
+    journal("receipts", {row_number(event.sent)});
+  }
   depth_ = event.depth;
   told_.depth = std::max(told_.depth, depth_);
   if (until_.until == NetworkStep::Until::kReceipt && until_.node == event.node) --until_.count;
@@ -267,6 +294,8 @@ void NodeNetwork::send(std::uint32_t from, std::uint32_t to, std::shared_ptr<con
   if (is_traced) {
     told_.sends.push_back(
         {{tick_, clock_}, from, to, way.rule ? way.rule->fault : 0, set_->describe(message.get())});
+    const NetworkReport::Send& sent = told_.sends.back();
+    journal("sends", {row_number(from), row_number(to), row_number(sent.fault), sent.text});
   }
   Event event{.node = to,
               .number = from,
@@ -297,9 +326,13 @@ void NodeNetwork::send(std::uint32_t from, std::uint32_t to, std::shared_ptr<con
 }
 
 void NodeNetwork::watch_for_storm(std::uint32_t node, std::uint32_t depth) {
-  if (std::exchange(burst_at_, clock_) != clock_) burst_ = 0;
-  const bool is_storm =
-      (depth >= kStormDepth && ++burst_ > kStormSends) || queue_.size() >= kStormEvents;
+  if (burst_at_ != clock_) {
+    earlier_burst_ = burst_at_ + 1 == clock_ && burst_ > kStormSends ? earlier_burst_ + burst_ : 0;
+    burst_at_ = clock_;
+    burst_ = 0;
+  }
+  const bool is_storm = (depth >= kStormDepth && earlier_burst_ + ++burst_ > burst_max_) ||
+                        queue_.size() >= kStormEvents;
   if (is_storm && !told_.storm) told_.storm = node;
 }
 
@@ -347,7 +380,7 @@ void NodeNetwork::connect(std::uint32_t a, std::uint32_t b) {
 }
 
 void NodeNetwork::start(std::uint32_t id) {
-  mark_node(tick_, clock_, id);
+  enter(id);
   NodeLife& life = lives_.emplace_back(*this, id, std::exchange(nodes_[id].kept, {}));
   nodes_[id].life = &life;
   // The store is made outside the table, so that its failed assertions are those of the start.
@@ -385,7 +418,7 @@ void NodeNetwork::crash(std::uint32_t id, bool keeps_messages) {
     if (!calls_[number].is_open || calls_[number].node != id) continue;
     end(number, {ApiReply::Status::kFailed, node_name(id) + " crashed"});
   }
-  mark_node(tick_, clock_, id);
+  enter(id);
   close(*node.life);
 }
 
@@ -446,6 +479,7 @@ void NodeNetwork::make(std::uint32_t number) {
   };
   const std::function<std::function<void(ApiReply)>()> hook = std::cref(defer);
   defer_call = &hook;
+  calling_client = made.client;
   ApiReply reply = life.store->call(made.invocation, made.client);
   defer_call = nullptr;
   if (is_deferred && reply.is_ok()) return;

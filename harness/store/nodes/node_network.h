@@ -2,24 +2,30 @@
 
 #include <cstdint>
 #include <deque>
+#include <initializer_list>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "harness/backend.h"
 #include "harness/store/network_steps.h"
 #include "harness/store/node_context.h"
 #include "harness/store/nodes/node_event_queue.h"
 #include "harness/store/nodes/node_life.h"
+#include "harness/support/files/file_descriptor.h"
 
 namespace causalcheck {
+
+/// The client whose verb of a node is running on this thread.
+[[nodiscard]] ClientId client_of_current_call();
 
 /// The event loop of a set of nodes in C++, as docs/spec/network-protocol.md defines it.
 class NodeNetwork {
  public:
   /// Starts the nodes. Throws what they throw.
-  NodeNetwork(std::shared_ptr<const NodeSet> set, std::uint32_t seed, bool traces);
+  NodeNetwork(std::shared_ptr<const NodeSet> set, const RunInfo& run);
   ~NodeNetwork();
   NodeNetwork(const NodeNetwork&) = delete;
   NodeNetwork& operator=(const NodeNetwork&) = delete;
@@ -87,6 +93,10 @@ class NodeNetwork {
   void call_own_invariants(std::uint32_t id);
   void take_verdict(std::uint32_t id, const Datum& verdict);
   void note(std::uint32_t id, NetworkEvent::Kind kind, std::string text = {});
+  /// Comes before any code of a node.
+  void enter(std::uint32_t id) const;
+  /// Writes a row that begins with the tick and the clock, and goes on with `rest`.
+  void journal(const char* list, std::initializer_list<Datum> rest) const;
   void receive(const Event& event);
   template <class Work>
   void run_node_code(std::uint32_t node, const Work& work);
@@ -117,6 +127,8 @@ class NodeNetwork {
   const std::shared_ptr<const NodeSet> set_;
   const std::uint32_t seed_;
   const bool traces_;
+  const std::uint64_t burst_max_;
+  const FileDescriptor journal_;
   std::int64_t clock_ = 0;
   Position tick_ = 0;
   std::uint64_t scheduled_ = 0;
@@ -125,8 +137,9 @@ class NodeNetwork {
   std::size_t open_calls_ = 0;
   std::uint32_t depth_ = 0;  // of the message that is being received
   std::int64_t burst_at_ = 0;
-  std::uint32_t burst_ = 0;
-  NetworkStep until_{};  // its count is what is left
+  std::uint64_t burst_ = 0;          // the deep sends at that time
+  std::uint64_t earlier_burst_ = 0;  // and in the busy milliseconds right before it
+  NetworkStep until_{};              // its count is what is left
   NetworkReport told_{};
   decltype(NodeSet::invariant) invariant_ = set_->invariant;
   bool checks_events_ = false;

@@ -41,7 +41,7 @@ bool are_stores_apart(const MakeApiTable& make, const TableOffer& offer, bool is
   bool are_apart = false;
   try {
     are_apart = OpenApiStore(make, {}).call(get).result != value;
-  } catch (const std::exception&) {
+  } catch (...) {
     are_apart = false;  // two stores that cannot be open at once share a file or a port
   }
   if (const auto removal = StoreAccess::recorded_in(offer).removal_of(key)) {
@@ -215,8 +215,7 @@ class ApiBackend : public Backend, public OffersApi, public PrefixesKeys, public
     store_.reset();
     if (output_is_marked) write_mark(kMarkOfOpen);
     store_ = std::make_unique<OpenApiStore>(
-        make_, run.api_options.value_or(std::map<std::string, std::uint32_t>()), folder_,
-        run.network_seed, run.traces_messages);
+        make_, run.api_options.value_or(std::map<std::string, std::uint32_t>()), folder_, run);
     if (output_is_marked) write_mark(kMarkOfOther);
     return *store_;
   }

@@ -11,6 +11,7 @@
 #include "harness/store/table/burst_threads.h"
 #include "harness/store/table/plain_store.h"
 #include "harness/store/table/user_code.h"
+#include "harness/support/current_exception.h"
 #include "harness/workload/table/network/network_offer.h"
 
 namespace causalcheck {
@@ -45,12 +46,12 @@ std::vector<Datum> methods_listed_by(const ApiTable& table) {
 }  // namespace
 
 OpenApiStore::OpenApiStore(const MakeApiTable& make, std::map<std::string, std::uint32_t> options,
-                           std::string place, std::uint32_t network_seed, bool traces_messages)
+                           std::string place, const RunInfo& run)
     : make_(make), options_(std::move(options)), place_(std::move(place)) {
   setup_failure_ = run_user_setup([&] {
     table_ = std::make_shared<ApiTable>(make_(*this));
     if (!table_->nodes) return;
-    network_ = std::make_unique<NodeNetwork>(table_->nodes, network_seed, traces_messages);
+    network_ = std::make_unique<NodeNetwork>(table_->nodes, run);
     table_->reference = network_->first_store().table().reference;
   });
   if (setup_failure_ && network_)
@@ -383,8 +384,8 @@ std::optional<Datum> OpenApiStore::on_watch(ApiWatch& watch, const Invocation& c
   const auto get = [&](const Datum& key) -> Result<Datum> {
     try {
       return on_table(*table, {ApiVerb::kGet, {}, Datum::of_list({key})}).value_or(Datum());
-    } catch (const std::exception& error) {
-      return Error(ErrorCode::kConnectionLost, error.what());
+    } catch (...) {
+      return Error(ErrorCode::kConnectionLost, text_of_current_exception());
     }
   };
   SteadyRuntime clock;

@@ -12,6 +12,7 @@
 #include <string>
 
 #include "checker/invocation.h"
+#include "harness/backend.h"
 #include "harness/store/table/api_watch.h"
 #include "harness/store/table/kept_results.h"
 #include "harness/store/table/quiet_mutex.h"
@@ -30,8 +31,7 @@ class OpenApiStore final : private ApiEnvironment {
  public:
   /// `make` outlives this object. Throws what it throws. Without `place` the folder is a new one.
   OpenApiStore(const MakeApiTable& make, std::map<std::string, std::uint32_t> options,
-               std::string place = {}, std::uint32_t network_seed = 0,
-               bool traces_messages = false);
+               std::string place = {}, const RunInfo& run = {});
   /// The table of one node, which shares `tokens` with the others.
   OpenApiStore(std::shared_ptr<SessionTokens> tokens, const MakeApiTable& make);
   ~OpenApiStore() override;
