@@ -142,7 +142,8 @@ Attempt<SavedRun> BackendWorker::save(const Report& report, FoundViolation& foun
   RunResult second;
   if (!read_back) {
     saved->problems.push_back("the saved run cannot be replayed: " + read_back.error().text);
-  } else if (const auto differs = difference(read_back->plan, second)) {
+  } else if (const auto differs = difference(read_back->plan, second);
+             differs && !options_.stopped()) {
     saved->problems.push_back(fmt::format(
         "seed {} does not run in the same way from its saved plan; they differ first in {}\n{}",
         plan_.seed, *differs, kNondeterminismAdvice));

@@ -77,7 +77,7 @@ class BackendWorker final : public Worker {
     return planner_ ? AimSupport::kScripts : AimSupport::kCascades;
   }
   [[nodiscard]] bool abandoned() const override {
-    return has_stuck_call_ || session_->runner.abandoned();
+    return has_stuck_call_ || (session_ != nullptr && session_->runner.abandoned());
   }
 
   [[nodiscard]] bool may_leak() const override { return session_->runner.simulation() != nullptr; }

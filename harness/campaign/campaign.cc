@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <condition_variable>
+#include <exception>
 #include <filesystem>
 #include <limits>
 #include <map>
@@ -55,6 +56,7 @@ class Campaign {
 
   bool make_workers();
   void go_on_from(const CampaignResult& earlier);
+  void run_jobs(WatchList& watches);
   void work(std::uint32_t number, WatchList& watches);
   std::optional<std::uint64_t> take_seed(std::uint32_t number);
   bool run_seed(Job& job, Worker& worker, std::uint64_t index);
@@ -171,17 +173,43 @@ void Campaign::go_on_from(const CampaignResult& earlier) {
   if (!earlier.found.empty() && options_.on_violation == OnViolation::kStop) lower_limit(next_);
 }
 
+// Under a limit on memory or processes, a thread may fail to start or to allocate. The other jobs
+// then stop, and the caller gets that exception.
+void Campaign::run_jobs(WatchList& watches) {
+  std::exception_ptr thrown;
+  const auto run_job = [&](std::uint32_t number) {
+    std::unique_lock lock(mutex_);
+    if (working_ == 0) return;  // not all threads have started
+    lock.unlock();
+    std::exception_ptr error;
+    try {
+      work(number, watches);
+    } catch (const std::exception&) {
+      error = std::current_exception();
+      has_ended_ = true;
+    }
+    workers_[number]->detach();
+    if (options_.so_far) intermission_.leave();
+    lock.lock();
+    if (!thrown) thrown = error;
+    --working_;
+    done_.notify_all();
+  };
+  std::vector<std::jthread> threads;
+  {
+    const std::lock_guard start_together(mutex_);
+    for (std::uint32_t i = 0; i < options_.jobs; ++i) threads.emplace_back(run_job, i);
+    working_ = options_.jobs;
+  }
+  wait();
+  if (thrown) std::rethrow_exception(thrown);
+}
+
 CampaignResult Campaign::run() {
   if (make_workers()) {
     if (options_.earlier != nullptr) go_on_from(*options_.earlier);
     Watchdog watchdog(run_limit(options_));
-    std::vector<std::jthread> threads;
-    working_ = options_.jobs;
-    threads.reserve(jobs_.size());
-    for (std::uint32_t i = 0; i < options_.jobs; ++i) {
-      threads.emplace_back([this, &watchdog, i] { work(i, watchdog.list()); });
-    }
-    wait();
+    run_jobs(watchdog.list());
   }
   CampaignResult result = collect();
   for (const auto& job : jobs_) {
@@ -251,11 +279,6 @@ void Campaign::work(std::uint32_t number, WatchList& watches) {
     if (!index || !run_seed(job, worker, *index)) break;
   }
   if (++finished_ == options_.jobs) keep_last_run(job, worker);
-  worker.detach();
-  if (options_.so_far) intermission_.leave();
-  const std::lock_guard lock(mutex_);
-  --working_;
-  done_.notify_all();
 }
 
 // Gives a job its next seed, and returns the index. None if the job is done. An aimed seed has no
@@ -327,7 +350,7 @@ std::optional<Verdict> Campaign::run_one(Job& job, Worker& worker, std::uint64_t
   RunResult result = worker.run();
   const bool overdue = result.failure && result.failure->kind == RunFailure::Kind::kOverdue;
   job.overdue = overdue ? job.overdue + 1 : 0;
-  if (overdue && !worker.abandoned() && job.overdue < kOverdueInARowMax) {
+  if (overdue && !stopped() && !worker.abandoned() && job.overdue < kOverdueInARowMax) {
     // All its clients came back in the end: it has no verdict, and the next one may fare better.
     cut_off_by(fmt::format("seed {}: {}", job.seed, result.failure->text), result.report);
     result.failure.reset();

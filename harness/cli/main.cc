@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <system_error>
 #include <vector>
 
 #include "harness/campaign/artifacts.h"
@@ -176,9 +177,15 @@ int run_program(int argc, const char* const* argv) {
     return run(argc, argv);
   } catch (const std::bad_alloc&) {
     return end_with(
-        refuse("there is not enough memory for this: use fewer topics, clients or events",
+        refuse("there is not enough memory for this: use fewer jobs, topics, clients or events",
                ExitCode::kInternal));
   } catch (const std::exception& error) {
+    // That is how a thread fails to start.
+    if (const auto* const of_system = dynamic_cast<const std::system_error*>(&error);
+        of_system != nullptr && of_system->code() == std::errc::resource_unavailable_try_again) {
+      return end_with(refuse(
+          "a limit on memory or processes allows no more threads: use fewer --jobs or --clients"));
+    }
     return end_with(refuse(std::string("internal error: ") + error.what() +
                                ". Please report this with the command you ran.",
                            ExitCode::kInternal));

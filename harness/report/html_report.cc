@@ -55,6 +55,16 @@ std::string opening(std::string text, const History& history) {
   return text;
 }
 
+/// A timeline needs a vector clock for each event and each client, here and in the browser.
+bool has_room_for_clocks(const ReportedRun& run) {
+  constexpr std::size_t kFewClients = 256;
+  constexpr std::size_t kClockEntriesMax = 50'000'000;  // 200 MB
+  const History& history = run.file->history;
+  const std::size_t clients = history.clients.size();
+  return clients <= kFewClients || !history.api_calls.empty() ||
+         clients * (clients + history.operations.size()) <= kClockEntriesMax;
+}
+
 /// Verdict and sentence of one run as HTML.
 class ReportPage {
  public:
@@ -84,10 +94,12 @@ class ReportPage {
     if (is_table()) {
       out_ += call_tables(report_.runs);
     } else {
-      out_ += "<section id=\"run\" aria-label=\"The run\"></section>\n";
+      out_ += has_timeline_ ? "<section id=\"run\" aria-label=\"The run\"></section>\n"
+                            : "<p>This run has too many clients for a timeline.</p>\n";
       events();
       lists();
     }
+    if (!has_timeline_) return std::move(out_) + "</main>\n</body>\n</html>\n";
     out_ += "</main>\n<script type=\"application/json\" id=\"data\">";
     out_ += json_for_script(data_block(report_.runs, report_.grounding));
     out_ += "</script>\n" + page_script_element() + "</body>\n</html>\n";
@@ -180,7 +192,7 @@ class ReportPage {
                                        : timeline_of(other).events.size());
     }
     also(events);
-    if (timeline_.events.size() > kPageEventsMax) {
+    if (has_timeline_ && timeline_.events.size() > kPageEventsMax) {
       also(
           "too many for a page: it holds the conflict, its past and what is around it; the history "
           "file has all");
@@ -417,7 +429,8 @@ class ReportPage {
 
   void lists() {
     std::vector<std::string> waits;
-    for (const CausalWait& wait : causal_waits(shown_)) {
+    for (const CausalWait& wait :
+         has_timeline_ ? causal_waits(shown_) : std::vector<CausalWait>()) {
       waits.push_back(shown_.clients[wait.reader] + ": " + to_string(wait, shown_));
     }
     list("What a causal receiver would have held back", waits);
@@ -447,6 +460,7 @@ class ReportPage {
   const History shown_;
   const Timeline timeline_;
   const std::vector<ViolationGroup> groups_;
+  const bool has_timeline_ = std::ranges::all_of(report_.runs, &has_room_for_clocks);
   std::string out_{};
 };
 

@@ -48,6 +48,14 @@ TEST_F(Interrupted, ACampaignThatFoundNothingIsNoSuccess) {
   }
 }
 
+TEST_F(Interrupted, ALongRunIsGivenUp) {
+  // The run has begun once its history takes some memory.
+  const Ran ran = interrupt("fuzz memory --seed 1 --runs 1 --events 5000000 --json", "TERM",
+                            "[ $(awk '/VmRSS/ {print $2}' /proc/$!/status) -gt 60000 ]");
+  EXPECT_EQ(ran.exit_code, 143) << read("errors");
+  EXPECT_EQ(nlohmann::json::parse(ran.output).at("counts").at("runs"), 0);
+}
+
 TEST_F(Interrupted, WhatACampaignFoundStillBreaks) {
   const std::string fuzz =
       "fuzz planted:stale-follower --time 1h --keep-going --shrink-time 0 --junit result.xml";

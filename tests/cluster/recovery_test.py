@@ -43,6 +43,13 @@ class Recovery(ClusterTest):
         self.wait_until(lambda: fuzz.poll() is not None)
         self.assertEqual(fuzz.returncode, 130, self.read("said"))
 
+    def test_a_replay_leaves_out_the_errors_that_faults_cause(self) -> None:
+        self.plan(self.toy(nodes=2, adapter=TOY["adapter"].replace("toy_adapter.py", "-c 'import noisy, toy_adapter'")))
+        self.write("noisy.py", "import socket, sys\nsys.addaudithook(lambda event, _: event == 'socket.connect' and print('connects', file=sys.stderr))")
+        said = self.sh("causalcheck replay plan.json --times 1")
+        self.assertEqual(("connects" in said, "--verbose prints them" in said), (False, True), said)
+        self.assertIn("connects", self.sh("causalcheck replay plan.json --times 1 --verbose"))
+
     def test_a_sanitizer_report_of_a_node_is_a_finding(self) -> None:
         toy = self.toy(nodes=1, start="echo 'db.c:3:9: runtime error: division by zero'; " + TOY["start"])
         said = self.sh(f"causalcheck fuzz {toy} --faults none --seed 1 --runs 1 --events 10 {QUICK}", 1)

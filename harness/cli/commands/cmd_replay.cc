@@ -37,6 +37,7 @@
 #include "harness/shrink/replay/classes.h"
 #include "harness/shrink/replay/delays.h"
 #include "harness/store/backend_powers.h"
+#include "harness/store/reports_crashes.h"
 #include "harness/store/server_logs.h"
 #include "harness/store/speaks_exec.h"
 #include "harness/support/secrets.h"
@@ -94,6 +95,7 @@ struct Shown {
   std::string text{};
   nlohmann::ordered_json json{};
   std::vector<ServerLog> logs{};
+  bool expects_errors = false;  // the run had faults, and the adapter survived them
   std::string last_line{};
 };
 
@@ -109,11 +111,18 @@ Shown shown_run(const Report& report, const History& history, bool is_whole) {
 }
 
 /// Passes on what the adapter wrote to standard error in the run that is shown.
-void pass_on(const std::vector<ServerLog>& logs) {
-  for (const ServerLog& log : logs) {
+void pass_on(const Shown& shown, bool is_whole) {
+  constexpr std::size_t kExpectedLinesMax = 12;  // about one stack trace
+  for (const ServerLog& log : shown.logs) {
     if (!log.is_of_adapter || !log.text || log.text->empty()) continue;
+    const std::vector<std::string> lines = lines_of(*log.text);
+    if (!is_whole && shown.expects_errors && lines.size() > kExpectedLinesMax) {
+      complain("under the faults of this run, the " + log.name + " wrote " +
+               std::to_string(lines.size()) + " lines to standard error; --verbose prints them");
+      continue;
+    }
     std::string text = "standard error of the " + log.name + " in this run:";
-    for (const std::string& line : lines_of(*log.text)) text += "\n  " + visible(line);
+    for (const std::string& line : lines) text += "\n  " + visible(line);
     complain(text);
   }
 }
@@ -192,6 +201,11 @@ ExitCode run_replay(const ReplayArguments& a) {
     const Plan plan = runner.explicit_plan(ran);
     History history = runner.history();
     auto logs = owner == nullptr ? std::vector<ServerLog>() : owner->server_logs();
+    const ReportsCrashes* const reporter = powers_of(store).reports_crashes;
+    const bool has_exited =
+        reporter != nullptr &&
+        (reporter->adapter_has_exited() ||
+         (reporter->failure() && reporter->failure()->kind != StoreFailure::Kind::kRecovery));
     if (!has_passed && !a.json && !a.verbose) {
       add_store_output(
           store, report, [&] { return runner.run(plan); }, history);
@@ -200,6 +214,8 @@ ExitCode run_replay(const ReplayArguments& a) {
     one.text += notes_section(plan, history, report);
     // The stack of a crash is not among the calls.
     if (history.output.empty() || failure_in(history) != nullptr) one.logs = std::move(logs);
+    one.expects_errors =
+        !history.faults.empty() && !history.faults.front().is_failure && !has_exited;
     // What holds in one run that came out well says nothing.
     if (has_passed && tally.is_missed()) one.text.resize(one.text.find('\n') + 1);
     if (a.json) one.json = report_members(report, history);
@@ -253,7 +269,7 @@ ExitCode run_replay(const ReplayArguments& a) {
       shown.text.insert(0, "  " + tally.problem + '\n');
     }
   }
-  pass_on(shown.logs);
+  pass_on(shown, a.verbose);
   print(a.json ? replay_to_json(std::move(shown.json), tally)
                : replay_to_text(tally) + shown.text + shown.last_line);
   if (!tally.cut_short.empty() && shown.verdict != Verdict::kBreaks) {

@@ -5,6 +5,7 @@
 
 #include "harness/faults/long_fault_driver.h"
 #include "harness/run/agreement.h"
+#include "harness/run/interrupted.h"
 #include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
@@ -17,6 +18,8 @@ constexpr Time kSilence = std::chrono::milliseconds(1);
 constexpr std::uint64_t kPatientOneIn = 64;
 constexpr Time kSilenceAllowance = std::chrono::milliseconds(50);
 constexpr std::int64_t kSilentShareOneIn = 12;
+// A shorter run ends in a moment, and what it finds can still be saved.
+constexpr std::uint64_t kEventsAfterInterrupt = 10'000;
 
 }  // namespace
 
@@ -148,6 +151,9 @@ void Cascade::timeline(Client& client) {
 }
 
 void Cascade::keep_pace(const Client& client) {
+  if (process_is_interrupted && recorder_.events() > kEventsAfterInterrupt) {
+    throw RunOverdue("the run was interrupted");
+  }
   if (faults_ == nullptr || faults_->long_fault() == nullptr) return;
   if (!faults_->long_fault()->pace(*client.runtime)) stop();
 }
