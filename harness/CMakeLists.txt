@@ -55,6 +55,7 @@ causalcheck_add_library(
     campaign/backend_worker.h campaign/backend_worker_causes.cc
     campaign/campaign.cc campaign/campaign.h
     campaign/campaign_options.cc
+    campaign/campaign_result.cc
     campaign/campaign_shrink.cc campaign/campaign_shrink.h
     campaign/node_logs.cc campaign/node_logs.h
     campaign/real_time_shrink.cc campaign/real_time_shrink.h

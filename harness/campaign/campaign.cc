@@ -591,18 +591,6 @@ CampaignResult Campaign::collect() {
 
 }  // namespace
 
-std::vector<std::string> FoundViolation::folders() const {
-  std::vector<std::string> all{folder, shrunk_folder};
-  if (shrunk_comes_first()) std::swap(all.front(), all.back());
-  std::erase(all, std::string());
-  return all;
-}
-
-double CampaignProgress::events_per_second() const {
-  const double seconds = seconds_of(elapsed);
-  return seconds > 0 ? static_cast<double>(events) / seconds : 0;
-}
-
 CampaignResult run_campaign(const CampaignOptions& options) { return Campaign(options).run(); }
 
 }  // namespace causalcheck

@@ -281,41 +281,6 @@ TEST_F(Program, WritesAJunitFileAndAnnotatesOnGitHub) {
               HasSubstr("\n::error title=planted%3Astale-follower%3A read-your-writes breaks::"));
 }
 
-TEST_F(Program, TheLogOfAStoreIsNoCommandOfACiRunner) {
-  write("log", "starting\n::warning::one\nand ##[error]two\n");
-  for (const std::string command :
-       {"fuzz 'exec:cat log >&2'", "fuzz 'exec:cat log >&2' --json", "fuzz 'sync:cat log >&2'",
-        "fuzz 'maelstrom:cat log >/dev/stderr?workload=echo'", "doctor 'exec:cat log >&2'",
-        "test --name t --again again -- cat log"}) {
-    EXPECT_THAT(run(command).output,
-                testing::AllOf(HasSubstr("warning::one"), testing::Not(HasSubstr("##[")),
-                               testing::Not(testing::ContainsRegex("\n *::warning"))))
-        << command;
-  }
-}
-
-TEST_F(Program, KeepsWithinALimitOnMemory) {
-  const std::string limited =
-      "cd '" + folder_.path() + "'; ulimit -s 8192; ulimit -v 1000000; '" CAUSALCHECK_PROGRAM "' ";
-  if (run_in_shell(limited + "--version 2>&1").exit_code != 0)
-    GTEST_SKIP() << "a sanitizer needs more address space; use the preset release";
-  const Ran crowded = run_in_shell(limited + "fuzz memory --jobs 200 --time 1h 2>&1");
-  EXPECT_EQ(crowded.exit_code, 3) << crowded.output;
-  EXPECT_THAT(crowded.output, HasSubstr("use fewer --jobs"));
-  std::string history = kAnswerFirst;
-  for (int client = 0; client < 60'000; ++client) {
-    history += R"({"client":"c)" + std::to_string(client) +
-               R"(","op":"read","topic":"chat","msg":"B1","outcome":"ok","start":)" +
-               std::to_string(2 * client + 11) + R"(,"end":)" + std::to_string(2 * client + 12) +
-               "}\n";
-  }
-  write("many.jsonl", history);
-  const Ran report = run_in_shell(limited + "report many.jsonl --reads feed 2>&1");
-  EXPECT_EQ(report.exit_code, 1) << report.output;
-  EXPECT_THAT(read("report.html"),
-              testing::AllOf(HasSubstr("Breaks"), HasSubstr("too many clients")));
-}
-
 TEST_F(Program, AnnotatesEventByEvent) {
   write("chat.jsonl", kAnswerFirst);
   const Ran ran = run("explain --annotate chat.jsonl --reads feed");

@@ -12,6 +12,7 @@
 
 #include "harness/report/annotation.h"
 #include "harness/shrink/shrink.h"
+#include "tests/cli/program_test.h"
 #include "tests/toy_backend.h"
 
 namespace causalcheck::cli {
@@ -289,6 +290,21 @@ TEST(Annotations, AreTheOnlyCommands) {
 TEST(Annotations, NameTheLineOfASourceFile) {
   EXPECT_EQ(annotation(AnnotationLevel::kError, "a: b", "100%\nyes", {"x,y.cc", 12}),
             "::error file=x%2Cy.cc,line=12,title=a%3A b::100%25%0Ayes\n");
+}
+
+using CiRunner = ProgramTest;
+
+TEST_F(CiRunner, TheLogOfAStoreIsNoCommand) {
+  write("log", "starting\n::warning::one\nand ##[error]two\n");
+  for (const std::string command :
+       {"fuzz 'exec:cat log >&2'", "fuzz 'exec:cat log >&2' --json", "fuzz 'sync:cat log >&2'",
+        "fuzz 'maelstrom:cat log >/dev/stderr?workload=echo'", "doctor 'exec:cat log >&2'",
+        "test --name t --again again -- cat log"}) {
+    EXPECT_THAT(run(command).output,
+                testing::AllOf(HasSubstr("warning::one"), testing::Not(HasSubstr("##[")),
+                               testing::Not(testing::ContainsRegex("\n *::warning"))))
+        << command;
+  }
 }
 
 }  // namespace

@@ -109,5 +109,32 @@ TEST_F(Limits, ValuesThatDoNotFitAreRefused) {
   }
 }
 
+TEST_F(Limits, TheProgramKeepsWithinALimitOnMemory) {
+  const std::string limited =
+      "cd '" + folder_.path() + "'; ulimit -s 8192; ulimit -v 1000000; '" CAUSALCHECK_PROGRAM "' ";
+  if (run_in_shell(limited + "--version 2>&1").exit_code != 0)
+    GTEST_SKIP() << "a sanitizer needs more address space; use the preset release";
+  const Ran crowded = run_in_shell(limited + "fuzz memory --jobs 200 --time 1h 2>&1");
+  EXPECT_EQ(crowded.exit_code, 3) << crowded.output;
+  EXPECT_THAT(crowded.output, HasSubstr("use fewer --jobs"));
+  std::string history =
+      R"({"client":"B","op":"write","topic":"chat","msg":"B1","outcome":"ok","start":1,"end":2}
+{"client":"B","op":"write","topic":"chat","msg":"B2","outcome":"ok","start":3,"end":4}
+{"client":"A","op":"read","topic":"chat","msg":"B2","outcome":"ok","start":5,"end":6}
+{"client":"A","op":"read","topic":"chat","msg":"B1","outcome":"ok","start":7,"end":8}
+)";
+  for (int client = 0; client < 60'000; ++client) {
+    history += R"({"client":"c)" + std::to_string(client) +
+               R"(","op":"read","topic":"chat","msg":"B1","outcome":"ok","start":)" +
+               std::to_string(2 * client + 11) + R"(,"end":)" + std::to_string(2 * client + 12) +
+               "}\n";
+  }
+  write("many.jsonl", history);
+  const Ran report = run_in_shell(limited + "report many.jsonl --reads feed 2>&1");
+  EXPECT_EQ(report.exit_code, 1) << report.output;
+  EXPECT_THAT(read("report.html"),
+              testing::AllOf(HasSubstr("Breaks"), HasSubstr("too many clients")));
+}
+
 }  // namespace
 }  // namespace causalcheck
