@@ -30,7 +30,6 @@
 namespace causalcheck {
 namespace {
 
-constexpr std::size_t kFinalReadsMax = 64;
 // Without real time, or against a reference, the search grows too fast for longer runs.
 constexpr std::size_t kSearchedCallsMax = 14;
 constexpr std::size_t kCallsOfALongFault = 60;
@@ -224,60 +223,19 @@ class ApiScriptMaker {
       return;
     }
     const bool writes_all = aim.goal == kOneFault && aim.attempt > 0;
-    if (writes_all) use_counters_or_texts(menu_.pools.puts_counters && aim.attempt % 2 == 0);
+    if (writes_all) calls_.use_counters_or_texts(menu_.pools.puts_counters && aim.attempt % 2 == 0);
     choose_methods([](ApiVerb verb) { return verb == ApiVerb::kPut; });
     calls_.add_calls();
-    if (writes_all) add_each_write();
-    read_all_keys();
+    if (writes_all) calls_.add_each_write();
+    calls_.read_all_keys("A");
     add_final_reads();
   }
 
-  void use_counters_or_texts(bool may_count) {
-    if (may_count && menu_has(menu_, ApiVerb::kIncrement)) return arguments_.use_counters();
-    if (menu_.contract.takes_texts()) arguments_.use_texts();
-  }
-
-  // A write is checked only if a read follows before the next one.
-  void add_each_write() {
-    for (const Invocation& method : menu_.methods) {
-      const ApiVerbRow& row = row_of(method.verb);
-      if (!row.writes || !row.is_on_map() || !arguments_.suit(method.verb)) continue;
-      arguments_.focus_on(arguments_.key());
-      calls_.add_drawn_call(method, "A");
-      calls_.add_drawn_call(first_way_of(menu_, ApiVerb::kGet), "A");
-      arguments_.focus_on({});
-    }
-  }
-
-  // Verbs with handles, expiry and namespaces are left to the other runs.
   void make_small_run() {
-    using enum KindOfRun;
-    std::vector<KindOfRun> kinds{kMap, kQueue, kOperations};
-    std::erase_if(kinds, [this](KindOfRun one) { return !can(one); });
-    if (kinds.empty()) return;
-    const KindOfRun kind = draws_.pick(kinds);
-    arguments_.choose_keys(menu_.pools.families.front(),
-                           variety_.keys ? draws_.one_of<4>({1, 2, 2, 3}) : options_.topics);
-    if (kind == kMap) use_counters_or_texts(draws_.one_in(3));
-    methods_.take_turns();
-    choose_methods([&](ApiVerb verb) {
-      if (verb == ApiVerb::kMaintain) return true;
-      if (kind == kQueue) return verb == ApiVerb::kEnqueue || verb == ApiVerb::kDequeue;
-      if (kind == kOperations) return verb == ApiVerb::kOperation;
-      return row_of(verb).is_on_map() && !needs_clock(verb) && arguments_.suit(verb);
-    });
-    add_small_program(parts());
-    if (kind == kQueue) return add_drain();
-    if (kind == kOperations)
-      return calls_.add_drawn_call(first_way_of(menu_, ApiVerb::kOperation), "A");
-    // A client may answer from its cache what a new one cannot find.
-    if (!menu_.offer.connects || draws_.one_in(2)) read_all_keys();
-    if (menu_.offer.connects) {
-      const std::size_t first = plan_.script.size();
-      read_all_keys(client_label(plan_.clients - 1));
-      plan_.script[first].reconnects = true;
-    }
-    if (!menu_.contract.sees_latest()) add_final_reads();
+    add_small_program(parts(), variety_.keys ? draws_.one_of<4>({1, 2, 2, 3}) : options_.topics);
+    const bool is_map = methods_.uses(ApiVerb::kGet);
+    if (is_map && !menu_.contract.sees_latest()) add_final_reads();
+    if (methods_.uses(ApiVerb::kEnqueue)) add_drain();
   }
 
   void make_tour(const Aim& aim, bool is_map) {
@@ -401,10 +359,10 @@ class ApiScriptMaker {
     calls_.add_calls();
     if (has_nodes()) return add_final_reads();
     if (!expires) add_rare_events();
-    read_all_keys();
+    calls_.read_all_keys("A");
     read_whole_store();
     add_final_reads();
-    if (expires && calls_.add_wait_after_restarts()) read_all_keys();
+    if (expires && calls_.add_wait_after_restarts()) calls_.read_all_keys("A");
   }
 
   // Few runs get these, since each takes as long as many runs. A new process shows data that lived
@@ -498,21 +456,7 @@ class ApiScriptMaker {
     if (!draws_.one_in(3)) watches.add_some();
     calls_.add_calls(&watches);
     watches.add_last();
-    read_all_keys();
-  }
-
-  void read_all_keys(const std::string& client = "A") {
-    const std::vector<Datum>& keys = arguments_.keys();
-    const std::size_t stride = 1 + keys.size() / kFinalReadsMax;
-    for (const Datum& space : layout_.spaces) {
-      const bool is_beside_namespaces = space.is_null() && layout_.spaces.size() > 1;
-      const std::vector<Datum>& all = is_beside_namespaces ? keys_beside_namespaces() : keys;
-      for (std::size_t i = 0; i < all.size(); i += stride) {
-        Invocation& read = calls_.add_call(first_way_of(menu_, ApiVerb::kGet), client);
-        read.arguments = Datum::of_list({all[i]});
-        read.on = space;
-      }
-    }
+    calls_.read_all_keys("A");
   }
 
   void make_queue_run() {

@@ -14,6 +14,7 @@ namespace causalcheck {
 namespace {
 
 constexpr std::size_t kOpenHandlesMax = 3;
+constexpr std::size_t kFinalReadsMax = 64;
 constexpr std::size_t kRoomForFinalReads = 16;
 constexpr std::uint32_t kRealWaitMs = 25;
 
@@ -136,6 +137,36 @@ void CallDraws::add_drawn_call(const Invocation& method, const std::string& clie
     call.handle = ++handles_made_;
     handles_.push_back({call.handle, method.verb, client, plan_.script.size() - 1});
   }
+}
+
+void CallDraws::add_each_write() {
+  for (const Invocation& method : menu_.methods) {
+    const ApiVerbRow& row = row_of(method.verb);
+    if (!row.writes || !row.is_on_map() || !arguments_.suit(method.verb)) continue;
+    arguments_.focus_on(arguments_.key());
+    add_drawn_call(method, "A");
+    add_drawn_call(first_way_of(menu_, ApiVerb::kGet), "A");
+    arguments_.focus_on({});
+  }
+}
+
+void CallDraws::read_all_keys(const std::string& client) {
+  const std::vector<Datum>& keys = arguments_.keys();
+  const std::size_t stride = 1 + keys.size() / kFinalReadsMax;
+  for (const Datum& space : layout_.spaces) {
+    const bool is_beside_namespaces = space.is_null() && layout_.spaces.size() > 1;
+    const std::vector<Datum>& all = is_beside_namespaces ? keys_beside_namespaces() : keys;
+    for (std::size_t i = 0; i < all.size(); i += stride) {
+      Invocation& read = add_call(first_way_of(menu_, ApiVerb::kGet), client);
+      read.arguments = Datum::of_list({all[i]});
+      read.on = space;
+    }
+  }
+}
+
+void CallDraws::use_counters_or_texts(bool may_count) {
+  if (may_count && menu_has(menu_, ApiVerb::kIncrement)) return arguments_.use_counters();
+  if (menu_.contract.takes_texts()) arguments_.use_texts();
 }
 
 void CallDraws::put_into_namespace(Invocation& call) {

@@ -58,6 +58,12 @@ class CallDraws {
   void add_drawn_call(const Invocation& method, const std::string& client);
   /// Adds a call of `method` without arguments. The result is valid until the next call is added.
   Invocation& add_call(const Invocation& method, const std::string& client);
+  /// Adds a call of each method that writes a map, and a read of its key.
+  void add_each_write();
+  /// Adds a get of each key in each namespace, or of a sample of many keys.
+  void read_all_keys(const std::string& client);
+  /// Makes the run's values suit `increment` if it `may_count`, and otherwise `append`.
+  void use_counters_or_texts(bool may_count);
   /// Waits for a few milliseconds of real time.
   void add_pause();
   /// Waits until a queue has redelivered what was not acknowledged.

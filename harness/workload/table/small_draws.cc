@@ -10,6 +10,9 @@
 #include <utility>
 #include <vector>
 
+#include "harness/workload/table/arguments.h"
+#include "harness/workload/table/run_kinds.h"
+
 namespace causalcheck {
 namespace {
 
@@ -68,7 +71,8 @@ class SmallDraws {
     const std::optional<FaultKind> fault = draws_.one_in(4) ? std::nullopt : draw_fault();
     if (!fault && can_overlap() && draws_.one_in(4)) return add_race();
     const std::size_t held = script().size();
-    add_call(fault && kFaultsOfWrites.contains(*fault) ? mostly_writes_ : any_, "A");
+    const bool prefers_writes = fault ? kFaultsOfWrites.contains(*fault) : draws_.one_in(2);
+    add_call(prefers_writes ? mostly_writes_ : any_, "A");
     hold_last_call(fault);
     const bool needs_rival = !fault || fault == FaultKind::kPause;
     if (can_overlap() && (needs_rival || draws_.one_in(2))) {
@@ -174,6 +178,31 @@ class SmallDraws {
 
 }  // namespace
 
-void add_small_program(const ScriptDraws& with) { SmallDraws(with).add(); }
+void add_small_program(const ScriptDraws& with, std::size_t keys) {
+  using enum KindOfRun;
+  std::vector<KindOfRun> kinds{kMap, kQueue, kOperations};
+  std::erase_if(kinds, [&](KindOfRun one) { return !can_run(one, with.menu, with.plan); });
+  if (kinds.empty()) return;
+  const KindOfRun kind = with.draws.pick(kinds);
+  with.arguments.choose_keys(with.menu.pools.families.front(), keys);
+  if (kind == kMap) with.calls.use_counters_or_texts(with.draws.one_in(3));
+  with.methods.take_turns();
+  with.methods.choose([&](ApiVerb verb) {
+    if (verb == ApiVerb::kMaintain) return true;
+    if (kind == kQueue) return verb == ApiVerb::kEnqueue || verb == ApiVerb::kDequeue;
+    if (kind == kOperations) return verb == ApiVerb::kOperation;
+    return row_of(verb).is_on_map() && !needs_clock(verb) && with.arguments.suit(verb);
+  });
+  SmallDraws(with).add();
+  if (kind == kOperations)
+    with.calls.add_drawn_call(first_way_of(with.menu, ApiVerb::kOperation), "A");
+  if (kind != kMap) return;
+  // A client may answer from its cache what a new one cannot find.
+  if (!with.menu.offer.connects || with.draws.one_in(2)) with.calls.read_all_keys("A");
+  if (!with.menu.offer.connects) return;
+  const std::size_t first = with.plan.script.size();
+  with.calls.read_all_keys(client_label(with.plan.clients - 1));
+  with.plan.script[first].reconnects = true;
+}
 
 }  // namespace causalcheck
