@@ -281,6 +281,7 @@ causalcheck_add_library(
     run/schedule/picking/picker.cc run/schedule/picking/picker.h
     run/schedule/picking/rare_paths.cc run/schedule/picking/rare_paths.h
 
+    shrink/budget.cc shrink/budget.h
     shrink/shrink.cc shrink/shrink.h
     shrink/shrink_shape.cc
     shrink/shrinker.cc shrink/shrinker.h
@@ -296,6 +297,7 @@ causalcheck_add_library(
     shrink/scripts/fewer_long_faults.cc shrink/scripts/fewer_long_faults.h
     shrink/scripts/guesses.cc shrink/scripts/guesses.h
     shrink/scripts/long_scripts.cc shrink/scripts/long_scripts.h
+    shrink/scripts/periods.cc shrink/scripts/periods.h
     shrink/scripts/phases.cc shrink/scripts/phases.h
     shrink/scripts/burst_scripts.cc shrink/scripts/burst_scripts.h
     shrink/scripts/random_schedule.h

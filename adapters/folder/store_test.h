@@ -47,7 +47,7 @@ struct StoreOptions {
   FileSystem file_system = FileSystem::kJournal;
   bool detects_corruption = false;
   std::optional<SearchScope> every_interleaving{};  // needs `simulate`
-  std::chrono::nanoseconds shrink_time = std::chrono::seconds(10);
+  std::chrono::nanoseconds shrink_time = kDefaultShrinkTime;
   RunLimits limits{};
   std::uint32_t jobs = 1;
   std::string known{};   // the file of known failures

@@ -1,4 +1,5 @@
-// The CausalCheck test of the engine that the variable ENGINE names, as ENGINE or ENGINE/BUG.
+// The CausalCheck test of the engine that the variable ENGINE names, as ENGINE or ENGINE/BUG. It
+// shrinks only if ENGINE_SHRINKS is set.
 
 #include <cstdlib>
 
@@ -78,7 +79,7 @@ TEST(Engine, Holds) {
   const char* name = std::getenv("ENGINE");
   const Subject subject = subject_named(name == nullptr ? "" : name);
   causalcheck::StoreOptions options{.folder = subject.kind.is_persistent, .disposable = true};
-  options.shrink_time = {};
+  if (std::getenv("ENGINE_SHRINKS") == nullptr) options.shrink_time = {};
   if (subject.kind.is_thread_safe) options.claims = {causalcheck::Guarantee::kRealTime};
   causalcheck::expect_store_holds(
       [&](causalcheck::ApiEnvironment& env) {

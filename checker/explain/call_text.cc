@@ -1,6 +1,8 @@
 #include "checker/explain/call_text.h"
 
 #include <algorithm>
+#include <map>
+#include <span>
 #include <utility>
 
 #include "checker/model/model.h"
@@ -48,6 +50,23 @@ std::string notifications_text(const Datum& result, bool stores_null) {
   text = '[' + text + ']';
   if (result["ended"].is_text()) text += ", then it ends: " + visible(result["ended"].text());
   return result["timed_out"].is_true() ? text + ", then silence" : text;
+}
+
+/// "... 835 more (35 delete, 800 put)"
+std::string gap_text(std::span<const ShownCall> hidden) {
+  constexpr std::size_t kMethodsNamed = 4;
+  std::size_t all = 0;
+  std::map<std::string, std::size_t> counts;
+  for (const ShownCall& call : hidden) {
+    all += call.count;
+    counts[call.method] += call.count;
+  }
+  std::string text = "... " + std::to_string(all) + " more";
+  if (counts.size() > kMethodsNamed || counts.contains("")) return text;
+  const char* separator = " (";
+  for (const auto& [method, count] : counts)
+    text += std::exchange(separator, ", ") + std::to_string(count) + ' ' + visible(method);
+  return text + ')';
 }
 
 }  // namespace
@@ -121,7 +140,7 @@ std::vector<ShownCall> excerpt_of(const std::vector<ShownCall>& calls,
   for (const std::size_t i : kept) {
     if (const std::size_t skipped = i - std::exchange(next, i + 1); skipped > 0) {
       shown.push_back({.kind = ShownCall::Kind::kGap,
-                       .text = "... " + std::to_string(skipped) + " more",
+                       .text = gap_text(std::span(calls).subspan(i - skipped, skipped)),
                        .start = calls[i].start});
     }
     shown.push_back(calls[i]);

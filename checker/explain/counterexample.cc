@@ -14,6 +14,7 @@
 #include "checker/explain/whole_run.h"
 #include "checker/explain/wrong_read.h"
 #include "checker/judge/failure_cause.h"
+#include "checker/model/table_offer.h"
 #include "checker/told.h"
 #include "checker/visible.h"
 
@@ -507,21 +508,41 @@ std::string headline_of(const Counterexample& counterexample, std::vector<std::s
   return counterexample.heading == "error" ? headline : headline + '.';
 }
 
-}  // namespace
-
-std::string to_string(const Counterexample& counterexample) {
+std::string text_before_fingerprint(const Counterexample& counterexample) {
   std::vector<std::string> frames;
   std::string text = headline_of(counterexample, frames) + "\n\n" +
                      calls_text(counterexample.calls) + '\n' + counterexample.cycle;
   for (const std::string& frame : frames) text += "  at " + frame + '\n';
   for (const std::string& advice : counterexample.advice) text += "  " + advice + '\n';
-  return text + "  fingerprint " + counterexample.fingerprint + '\n';
+  return text;
+}
+
+}  // namespace
+
+std::string to_string(const Counterexample& counterexample) {
+  return text_before_fingerprint(counterexample) + "  fingerprint " + counterexample.fingerprint +
+         '\n';
 }
 
 std::string failure_text(const Report& report, const History& history) {
   const Violation* const violation = main_violation(report, history);
   if (const auto calls = counterexample_of(violation, history)) return to_string(*calls);
   return violation == nullptr ? std::string() : explain(*violation, history);
+}
+
+std::string replayed_failure_text(const Report& report, const History& history) {
+  const Violation* const violation = main_violation(report, history);
+  const TableOffer offer = offer_in(history);
+  // A campaign tells these apart by their cause, or by the faults that they need.
+  const bool has_finer_one = violation != nullptr &&
+                             fingerprint(*violation) == kind_fingerprint(*violation) &&
+                             (violation->guarantee == Guarantee::kModel ||
+                              (offer.network ? !offer.network->is_real_time
+                                             : offer.is_in_folder && !history.faults.empty()));
+  const auto calls = has_finer_one ? counterexample_of(violation, history) : std::nullopt;
+  if (!calls) return failure_text(report, history);
+  return text_before_fingerprint(*calls) + "  kind of failure " + calls->fingerprint +
+         " (other bugs share this fingerprint, so it is not the one to list as known)\n";
 }
 
 std::string failure_headline(const Report& report, const History& history) {

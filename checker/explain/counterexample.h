@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -25,6 +26,9 @@ struct ShownCall {
   // On a simulated network.
   std::optional<double> ms{};
   std::optional<std::uint32_t> node{};  // of a call or a note
+  // Of a table.
+  std::string method{};
+  std::size_t count = 1;  // of the like calls that are folded into this line
 };
 
 /// One call happened before another. They are named by their starts.
@@ -63,6 +67,8 @@ struct Counterexample {
 
 /// The main failure of a run alone, as a counterexample or a proof. Empty if there is none.
 [[nodiscard]] std::string failure_text(const Report& report, const History& history);
+/// The same of a replay. That looks for no cause, so its fingerprint may not be the campaign's.
+[[nodiscard]] std::string replayed_failure_text(const Report& report, const History& history);
 
 /// Its first line.
 [[nodiscard]] std::string failure_headline(const Report& report, const History& history);

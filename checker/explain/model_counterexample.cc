@@ -226,12 +226,14 @@ std::vector<ShownCall> shortened_calls(std::vector<ShownCall> calls) {
   return excerpt_of(calls, kept);
 }
 
-/// The last call of the row of like puts or deletes that begins at `first` and ends before `until`.
-/// `first` itself if they are few.
-std::size_t end_of_fill(std::size_t first, Position until, const History& history) {
+/// The last call of the row of like calls that begins at `first` and ends before `until`. `first`
+/// itself if they are few. Only a row of puts or deletes may hide a call that `failure` involves.
+std::size_t end_of_fill(std::size_t first, Position until,
+                        const std::optional<model::Failure>& failure, const History& history) {
   const std::vector<ApiCall>& all = history.api_calls;
   const Invocation& like = all[first].invocation;
-  if (like.verb != ApiVerb::kPut && like.verb != ApiVerb::kDelete) return first;
+  if (like.handle != 0) return first;
+  const bool hides_any = !failure || like.verb == ApiVerb::kPut || like.verb == ApiVerb::kDelete;
   for (const FaultWindow& fault : history.faults) {
     if (fault.start > all[first].start) until = std::min(until, fault.start);
   }
@@ -240,6 +242,7 @@ std::size_t end_of_fill(std::size_t first, Position until, const History& histor
     const Invocation& call = all[end].invocation;
     const bool is_alike = call.verb == like.verb && call.way == like.way && call.on == like.on;
     if (!is_alike || all[end].client != all[first].client) break;
+    if (!hides_any && failure->involves(end)) break;
   }
   return end - first < kFillCallsMin ? first : end - 1;
 }
@@ -295,14 +298,16 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
          .start = call.start,
          .end = call.end == 0 ? kNever : call.end,
          .is_involved = is_wrong || is_its_handle || race.contains(i) ||
-                        call.invocation.closes_while_busy() || (failure && failure->involves(i))});
+                        call.invocation.closes_while_busy() || (failure && failure->involves(i)),
+         .method = std::string(call.invocation.method())});
     // A proof links single calls.
     const bool has_proof =
         call.node || (failure && !(failure->chain.empty() && failure->race.empty()));
-    if (const std::size_t end = has_proof ? i : end_of_fill(i, last, history); end > i) {
+    if (const std::size_t end = has_proof ? i : end_of_fill(i, last, failure, history); end > i) {
       ShownCall& fill = calls.back();
+      fill.count = end - i + 1;
       fill.text += " ... " + invocation_text(all[end].invocation) + ": " +
-                   std::to_string(end - i + 1) + " calls";
+                   std::to_string(fill.count) + " calls";
       fill.end = all[end].end;
       for (; i < end; ++i) fill.is_involved |= failure && failure->involves(i + 1);
     }

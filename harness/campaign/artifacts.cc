@@ -125,19 +125,22 @@ Artifact make_artifact(const Plan& plan, const HistoryFile& history, const Repor
                                   calls_section(report, history.history) +
                                   notes_section(plan, history.history, report);
   Artifact artifact;
-  artifact.report = fmt::format(
-      "{0}\n{1}\nbackend {2}, seed {3}, plan {4}, strategy {5}\n{6}\n\n{0}", commands, explanation,
-      plan.backend, plan.seed, plan_hash(plan), to_string(plan.strategy.kind), made_by);
+  artifact.report =
+      fmt::format("{0}\n{1}\nbackend {2}, seed {3}, plan {4}, strategy {5}\n{6}\n\n{0}", commands,
+                  explanation, plan.backend, plan.seed,
+                  history.header.plan_hash.empty() ? plan_hash(plan) : history.header.plan_hash,
+                  to_string(plan.strategy.kind), made_by);
   artifact.history = to_jsonl(history);
   if (!history.history.network_events.empty())
     artifact.messages = all_messages_text(history.history);
   artifact.plan = plan_to_json(plan);
-  artifact.page = html_report({artifact_name(plan.backend, plan.seed),
-                               lines_of(commands),
-                               grounding,
-                               {{kRecordedRunName, &history, &report, std::move(power_losses)}},
-                               made_by,
-                               std::move(fault_timeline)});
+  artifact.page =
+      html_report({artifact_name(plan.backend, plan.seed),
+                   lines_of(commands),
+                   grounding,
+                   {{kRecordedRunName, &history, &report, std::move(power_losses), &plan}},
+                   made_by,
+                   std::move(fault_timeline)});
   return artifact;
 }
 

@@ -132,11 +132,12 @@ Attempt<SavedRun> BackendWorker::save(const Report& report, FoundViolation& foun
   found.notes = workload_notes(found.plan, runner().history(), report);
   const auto steps = may_leak() ? confirm(found) : std::vector<SimulatedStep>();
   add_step_notes(steps, found.notes);
-  found.plan_hash = plan_hash(found.plan);
-  if (!deterministic) found.plan_run = runner().history_file(plan_);
+  const HistoryFile file = runner().history_file(plan_);
+  found.plan_hash = file.header.plan_hash;
+  if (!deterministic) found.plan_run = file;
   if (options_.out.empty()) return SavedRun{};
 
-  Attempt<SavedRun> saved = write_run(options_.out, found.plan, report, found.command, steps);
+  Attempt<SavedRun> saved = write_run(options_.out, found.plan, file, report, found.command, steps);
   if (!saved || !deterministic || may_leak()) return saved;
   const Attempt<Recorded> read_back = recorded_at(saved->folder);
   RunResult second;
@@ -155,18 +156,20 @@ Attempt<SavedRun> BackendWorker::save_unknown(const std::string& out, const std:
                                               const std::string& command) {
   Report report = check(runner().history(), options_.grounding);
   doubt(why, report);
-  return write_run(out, runner().explicit_plan(plan_), report, command,
+  return write_run(out, runner().explicit_plan(plan_), runner().history_file(plan_), report,
+                   command,
                    may_leak() ? runner().simulation()->steps() : std::vector<SimulatedStep>());
 }
 
 Attempt<SavedRun> BackendWorker::write_run(const std::string& out, const Plan& plan,
-                                           const Report& report, const std::string& command,
+                                           const HistoryFile& file, const Report& report,
+                                           const std::string& command,
                                            const std::vector<SimulatedStep>& steps) {
   const OwnsFolder* const store = powers_of(*backend_).folder;
   const FaultTimeline* const faults = runner().fault_timeline();
   const std::string timeline = faults == nullptr ? "" : timeline_svg(*faults);
   const auto make = [&](const std::string& folder) {
-    return make_artifact(plan, runner().history_file(plan_), report, options_.grounding,
+    return make_artifact(plan, file, report, options_.grounding,
                          fmt::format("{}\n{}\n", again_command(options_, folder), command),
                          timeline, store == nullptr ? Datum() : store->power_losses());
   };

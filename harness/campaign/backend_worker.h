@@ -264,7 +264,8 @@ class BackendWorker final : public Worker {
   std::optional<std::string> difference(const Plan& again, RunResult& second);
   std::vector<SimulatedStep> confirm(FoundViolation& found);
   [[nodiscard]] Attempt<SavedRun> write_run(const std::string& out, const Plan& plan,
-                                            const Report& report, const std::string& command,
+                                            const HistoryFile& file, const Report& report,
+                                            const std::string& command,
                                             const std::vector<SimulatedStep>& steps);
 
   const CampaignOptions& options_;

@@ -86,7 +86,7 @@ void BackendWorker::name_faults(RunResult& result) {
     return TrialRunner{runner(), session_->watch, powers.api};
   };
   const ShrinkOptions how{
-      .time = std::chrono::seconds(5), .stop = options_.stop, .candidates_least = 50};
+      .time = std::chrono::seconds(5), .stop = options_.stop, .candidates_least = 75};
   const bool has_run = name_needed_faults(runners, how, is_familiar, failed);
   bool is_new = false;
   for (const Violation* const one : all_violations(failed.report)) {

@@ -98,7 +98,7 @@ Attempt<void> show_both(const CampaignOptions& options, const FoundViolation& fo
                   lines_of(commands),
                   options.grounding,
                   {{shrunk_run_name(found.shrunk_replays), &shrunk.history, &shrunk.report,
-                    power_losses_in(found.folder + '/' + kFolder)},
+                    power_losses_in(found.folder + '/' + kFolder), &shrunk.plan},
                    {kRecordedRunName, &*recorded, &report, power_losses_in(found.folder)}},
                   to_string(run_facts(options.plan.backend, found.command))};
   if (const auto timeline = read_file(found.folder + kTimelineFile))
@@ -111,6 +111,10 @@ Attempt<void> show_both(const CampaignOptions& options, const FoundViolation& fo
 bool is_any_hang(const FoundViolation& found) {
   const FaultWindow* const failure = found.plan_run ? failure_in(found.plan_run->history) : nullptr;
   return found.has_hung || (failure != nullptr && failure->kind == "store-hang");
+}
+
+bool is_sequential(const Plan& plan) {
+  return std::ranges::none_of(plan.script, &ScriptEntry::start);
 }
 
 /// The search for a smaller run of one failure.
@@ -135,9 +139,9 @@ class ShrinkSearch {
 
   /// Makes all runs on one backend, which is gone afterwards. Errors: nothing failed again.
   Attempt<ShrinkResult> in_one_process() {
-    if (const Attempt<void> started = start(); !started) return started.error();
+    if (const Attempt<void> started = start(true); !started) return started.error();
     Runner& runner = runner_->runner();
-    const OwnsFolder* const store = powers_of(*backend_).folder;
+    const OwnsFolder* store = powers_of(*backend_).folder;
     may_have_past_ = store == nullptr && !runner.declared().starts_afresh && given_ == nullptr &&
                      runner.simulation() == nullptr &&
                      dynamic_cast<SpeaksExec*>(backend_) != nullptr &&
@@ -148,19 +152,26 @@ class ShrinkSearch {
     failed_ = as_script(store != nullptr);
     if (failed_ && store != nullptr) failed_->interrupting_cuts = store->interrupting_cuts();
     if (failed_) calls_before_ = std::max(found_.calls, size_of(failed_->plan.script).calls);
-    const bool lacks_cause = found_.guarantee == Guarantee::kModel && found_.cause.empty();
-    std::optional<ShrinkResult> shrunk;
-    if (failed_ && offer_in(failed_->history).network.value_or(NetworkOffer{}).is_real_time) {
-      shrunk = shrink_in_real_time(
-          options_, [this] { return usable_runner(); }, *failed_, symptom(), how_);
-    } else if (failed_) {
-      shrunk = shrink_script([this] { return usable_runner(); }, *failed_, symptom(), how_,
-                             lacks_cause ? &new_cause_ : nullptr);
+    std::optional<ShrinkResult> shrunk = by_script();
+    bool is_shown = false;
+    // Candidates without faults have shared the process of a store in a folder. Unless the result
+    // fails alike there and in a new one, earlier stores have mattered, and each run gets its own.
+    if (store != nullptr && failed_ && usable_runner() && !options_.stopped() &&
+        faults_in((shrunk ? shrunk->plan : failed_->plan).script).empty()) {
+      if (const Attempt<void> started = start(); !started) return started.error();
+      store = powers_of(*backend_).folder;
+      is_shown = shrunk && (shrunk->fails == shrunk->tries || !is_sequential(shrunk->plan)) &&
+                 show_again(*shrunk);
+      if (!is_shown && !options_.stopped()) {
+        // A race may only have been unlucky.
+        std::optional<ShrinkResult> alone = by_script();
+        if (alone || (shrunk && is_sequential(shrunk->plan))) shrunk = std::move(alone);
+      }
     }
     if (!shrunk && !found_.plan_run) shrunk = by_choices();
     if (shrunk && shrunk->plan.script.empty() && !served_.given.empty()) list_calls_of(*shrunk);
     Attempt<void> saved;
-    if (shrunk && store != nullptr && !folder_.empty() && show_again(*shrunk)) {
+    if (shrunk && store != nullptr && !folder_.empty() && (is_shown || show_again(*shrunk))) {
       saved = store->save_folders(folder_);
     }
     if (shrunk && failed_ && can_name_faults(failed_->history, *backend_)) {
@@ -232,11 +243,11 @@ class ShrinkSearch {
   }
 
  private:
-  Attempt<void> start() {
+  Attempt<void> start(bool shares_process = false) {
     runner_.reset();  // two backends of one kind may conflict
     backend_ = given_;
     if (given_ != nullptr) {
-      runner_.emplace(*given_, options_, "shrink");
+      runner_.emplace(*given_, options_, "shrink", shares_process);
       return {};
     }
     Result<std::unique_ptr<Backend>> made = options_.make_backend();
@@ -247,7 +258,7 @@ class ShrinkSearch {
       const bool hangs = options_.tries_again && is_any_hang(found_);
       if (hangs || found_.is_error) program->expect(hangs ? kHang : kError);
     }
-    runner_.emplace(*std::move(made), options_, "shrink");
+    runner_.emplace(*std::move(made), options_, "shrink", shares_process);
     return {};
   }
 
@@ -278,6 +289,15 @@ class ShrinkSearch {
     const RunResult run = runner_->again(found_.plan, nullptr);
     if (run.failure || !classes_of(run).contains(wanted_)) return std::nullopt;
     return FailedScript{runner.script_plan(found_.plan), runner.history(), run.report};
+  }
+
+  std::optional<ShrinkResult> by_script() {
+    if (!failed_) return std::nullopt;
+    const auto runners = [this] { return usable_runner(); };
+    if (offer_in(failed_->history).network.value_or(NetworkOffer{}).is_real_time)
+      return shrink_in_real_time(options_, runners, *failed_, symptom(), how_);
+    const bool lacks_cause = found_.guarantee == Guarantee::kModel && found_.cause.empty();
+    return shrink_script(runners, *failed_, symptom(), how_, lacks_cause ? &new_cause_ : nullptr);
   }
 
   std::optional<ShrinkResult> by_choices() {
@@ -370,10 +390,13 @@ void note_shrunk(FoundViolation& found, const ShrinkSearch& search, const Shrink
     const ScriptSize size = size_of(shrunk.plan.script);
     found.calls = search.calls_before();
     found.shrunk_calls = size.calls;
-    // In a simulation, the faults of storage calls are choices.
-    found.shrunk_faults = on_threads ? size.faults + long_faults_of(shrunk.plan).size()
-                                     : static_cast<std::uint64_t>(std::ranges::count(
-                                           history.faults, false, &FaultWindow::is_failure));
+    // Those that took effect, as on the page. One fault of a script may have several windows.
+    found.shrunk_faults = static_cast<std::uint64_t>(
+        std::ranges::count(history.faults, false, &FaultWindow::is_failure));
+    if (on_threads) {
+      found.shrunk_faults =
+          std::min(found.shrunk_faults, size.faults + long_faults_of(shrunk.plan).size());
+    }
     found.shrunk_fingerprint = search.fingerprint_of(shrunk);
   }
   if (found.shrunk_comes_first()) {
@@ -410,10 +433,6 @@ struct Confirmed {
   std::optional<FreshReplays> fresh{};  // none if it was not tried
 
   [[nodiscard]] bool fails_again() const { return !fresh || fresh->replays.fails > 0; }
-  [[nodiscard]] bool is_sequential() const {
-    return std::ranges::all_of(shrunk.plan.script,
-                               [](const auto& entry) { return entry.start == 0; });
-  }
 };
 
 /// Errors: no backend starts.
@@ -448,10 +467,11 @@ Attempt<Confirmed> shrink_and_confirm(const CampaignOptions& options, const Foun
       shrunk ? confirm(options, found, search, *std::move(shrunk), commands) : shrunk.error();
   if (!search.may_have_past() || options.stopped()) return confirmed;
   const bool is_tried = confirmed && confirmed->fresh;
-  const bool stands = is_tried && (confirmed->is_sequential() ? confirmed->fresh->at_once
-                                                              : confirmed->fails_again());
-  if (stands &&
-      (!confirmed->is_sequential() || confirmed->shrunk.plan.script.size() <= kTinyScript)) {
+  const bool stands =
+      is_tried && (is_sequential(confirmed->shrunk.plan) ? confirmed->fresh->at_once
+                                                         : confirmed->fails_again());
+  if (stands && (!is_sequential(confirmed->shrunk.plan) ||
+                 confirmed->shrunk.plan.script.size() <= kTinyScript)) {
     return confirmed;
   }
   std::optional<ShrinkResult> again =

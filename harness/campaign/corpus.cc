@@ -184,16 +184,17 @@ CorpusReplay replay_entry(const CorpusEntry& entry, Worker& worker,
   }
   if (worst.outcome == CorpusOutcome::kNotSeen && worker.backend() != nullptr) {
     CorpusEntry varied = entry;
-    RunResult last;
     const auto run = [&](const Plan& plan) {
       varied.plan = plan;
       const bool can_run = !options.stopped() && worker.select(varied);
-      return last = can_run ? worker.run() : RunResult{.failure = RunFailure{}};
+      return can_run ? worker.run() : RunResult{.failure = RunFailure{}};
     };
-    if (replay_variations(entry.plan, *worker.backend(), run).failing) {
-      worst = judged(last, worker, entry, options.known);
-      worst.text += fmt::format("; {}", kOnlyVariationFails);
-    }
+    const auto take = [&](const Plan&, const RunResult& result) {
+      worst = judged(result, worker, entry, options.known);
+    };
+    const VariedReplays replays = replay_variations(entry.plan, {entry.fingerprint}, options.known,
+                                                    *worker.backend(), run, take);
+    if (replays.failing) worst.text += fmt::format("; {}", replays.finding());
   }
   if (worst.outcome == CorpusOutcome::kNotSeen && !hit) {
     worst.outcome = CorpusOutcome::kNotReplayed;

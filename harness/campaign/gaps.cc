@@ -154,7 +154,7 @@ void add_unmet_pairs(const Coverage& coverage, std::vector<Untested>& all) {
                                  fmt::join(faults, " or ")));
   }
   if (groups.empty()) return;
-  if (left_out > 0) groups.push_back(fmt::format("{} more, which --json has", left_out));
+  if (left_out > 0) groups.push_back(fmt::format("and {} more", left_out));
   all.push_back({"never-met", fmt::format("pairs of verb and fault: {}", fmt::join(groups, "; "))});
 }
 

@@ -109,7 +109,7 @@ std::string save_for_test(const NamedTest& test, const CampaignOptions& campaign
 }
 
 std::string finding_message(const NamedTest& test, const CampaignOptions& campaign,
-                            const FoundViolation& found) {
+                            const CampaignResult& result, const FoundViolation& found) {
   std::string text = found.counterexample;
   if (text.empty())
     text = found.shrunk_comes_first() ? found.shrunk_explanation : found.explanation;
@@ -122,6 +122,7 @@ std::string finding_message(const NamedTest& test, const CampaignOptions& campai
     text += fmt::format("  it fails only after {} in the same process\n",
                         counted(found.runs_before, "other run"));
   }
+  text += runs_line(result);
   if (!found.to_accept.empty()) {
     text += fmt::format("To accept it, add to {}:\n{}", campaign.known_file, found.to_accept);
   }
@@ -166,10 +167,11 @@ TestOutcome conclude_test(const NamedTest& test, const CampaignOptions& campaign
   }
   const auto& findings = outcome.verdict == Verdict::kUnknown ? result.errors : result.found;
   for (const FoundViolation& found : findings) {
-    text += finding_message(test, campaign, found);
+    text += finding_message(test, campaign, result, found);
     text += save_for_test(test, campaign, result, found);
   }
   if (findings.empty()) {
+    if (outcome.verdict != Verdict::kHolds) text += runs_line(result);
     if (!result.unknown_folders.empty()) text += "Logs: " + result.unknown_folders.front() + '\n';
     text += "Again: " + campaign_command(test, campaign) + '\n';
   }
@@ -271,6 +273,23 @@ std::string campaign_command(const NamedTest& test, const CampaignOptions& campa
     command += fmt::format("CAUSALCHECK_TIME={}ms ", ms.count());
   }
   return command + command_with_faults(test);
+}
+
+void show_shrinking(CampaignOptions& campaign, std::function<void(const std::string&)> say) {
+  if (!campaign.shrink) return;
+  campaign.shrink->progress = [say = std::move(say),
+                               said = std::chrono::nanoseconds()](const ShrinkProgress& p) mutable {
+    constexpr std::chrono::seconds kInterval{10};
+    said = std::min(said, p.elapsed);  // each failure has a clock of its own
+    if (p.elapsed - said < kInterval) return;
+    said = p.elapsed;
+    say(fmt::format("{}, {}, {:.0f} s", shrinking_text(p), counted(p.runs, "run"),
+                    seconds_of(p.elapsed)));
+  };
+}
+
+std::string runs_line(const CampaignResult& result) {
+  return "  the test made " + counted(result.summary.runs, "run") + '\n';
 }
 
 TestOutcome run_named_test(const NamedTest& test, const CampaignOptions& campaign,

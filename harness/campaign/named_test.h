@@ -53,6 +53,12 @@ void configure_campaign(const NamedTest& test, CampaignOptions& campaign);
 /// The runner's command that repeats all seeds of `campaign`.
 [[nodiscard]] std::string campaign_command(const NamedTest& test, const CampaignOptions& campaign);
 
+/// Makes `campaign` `say` how far a long shrinking has come, in a line from time to time.
+void show_shrinking(CampaignOptions& campaign, std::function<void(const std::string&)> say);
+
+/// The line of a test that has not passed which says how many runs it made.
+[[nodiscard]] std::string runs_line(const CampaignResult& result);
+
 struct TestOutcome {
   Verdict verdict = Verdict::kUnknown;
   std::string message{};  // the assertion's, or after a pass what was checked

@@ -96,7 +96,7 @@ TestReplay failed_replay(WatchedRunner& watched, Backend& backend, const Campaig
   History& history = replay.file.history = runner.history();
   add_store_output(
       backend, replay.failed, [&] { return watched.again(replay.plan, nullptr); }, history);
-  replay.outcome.message = failure_text(replay.failed, history);
+  replay.outcome.message = replayed_failure_text(replay.failed, history);
   if (replay.outcome.message.empty())
     replay.outcome.message = run.errors.front().method + " failed\n";
   return replay;
@@ -288,16 +288,22 @@ TestOutcome replay_for_test(const NamedTest& test, const CampaignOptions& campai
       runs_once ? TestReplayBudget{} : replay_budget(runner->runner(), store, *recorded, then));
   VariedReplays varied;
   if (replay.outcome.verdict == Verdict::kHolds && replay.outcome.message.empty() && !runs_once) {
-    RunResult last;
+    std::optional<RunFailure> failure;
     Plan plan = recorded->plan;
     plan.backend = campaign.plan.backend;  // the test may have been renamed
-    varied = replay_variations(plan, store, [&](const Plan& one) {
-      return last = campaign.stopped() ? RunResult{.failure = RunFailure{.text = "interrupted"}}
-                                       : runner->again(one, nullptr);
-    });
-    if (last.failure) return {.message = no_verdict + last.failure->text + '\n'};
-    if (varied.failing)
-      replay = failed_replay(*runner, store, options, *varied.failing, std::move(last));
+    const auto run = [&](const Plan& one) {
+      RunResult made = campaign.stopped() ? RunResult{.failure = RunFailure{.text = "interrupted"}}
+                                          : runner->again(one, nullptr);
+      failure = made.failure;
+      return made;
+    };
+    const auto take = [&](const Plan& one, const RunResult& made) {
+      replay = failed_replay(*runner, store, options, one, made);
+    };
+    varied = replay_variations(plan, recorded->classes(judged_as(options, {})), campaign.known,
+                               store, run, take);
+    if (failure && !replay.outcome.fails_again)
+      return {.message = no_verdict + failure->text + '\n'};
   }
   TestOutcome outcome = std::move(replay.outcome);
   if (difference.empty()) difference = replay.difference;
@@ -315,7 +321,7 @@ TestOutcome replay_for_test(const NamedTest& test, const CampaignOptions& campai
     if (held) held->discard();
     Attempt<std::string> saved = path;
     if (varied.failing) {
-      outcome.message += fmt::format("{}: {}\n", path, kOnlyVariationFails);
+      outcome.message += fmt::format("{}: {}\n", path, varied.finding());
       if (!campaign.out.empty()) saved = save_variation(campaign, replay);
     }
     if (!saved) outcome.message += "problem: " + saved.error().text + '\n';

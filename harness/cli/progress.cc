@@ -9,6 +9,7 @@
 #include "harness/cli/output.h"
 #include "harness/cli/print/campaign_text.h"
 #include "harness/cli/terminal.h"
+#include "harness/report/summary/summary_text.h"
 #include "harness/support/text/words.h"
 
 namespace causalcheck::cli {
@@ -46,10 +47,7 @@ void ProgressLine::show(const CampaignProgress& p) {
 
 void ProgressLine::show(const ShrinkProgress& p) {
   if (!due(p.elapsed)) return;
-  write(
-      {fmt::format("shrinking: from {} to {}",
-                   counted(p.events_before, p.counts_calls ? "call" : "event"), grouped(p.events)),
-       counted(p.runs, "run"), duration_text(p.elapsed)});
+  write({shrinking_text(p), counted(p.runs, "run"), duration_text(p.elapsed)});
 }
 
 void ProgressLine::show(const SelftestProgress& p) {

@@ -8,12 +8,16 @@
 
 namespace causalcheck {
 
+struct Plan;
+
 /// A run that a page shows: what was recorded, and how it was judged.
 struct ReportedRun {
   std::string name{};  // "shrunk", "as recorded"; tells runs of one page apart
   const HistoryFile* file = nullptr;
   const Report* report = nullptr;
   Datum power_losses{};  // as OwnsFolder has them
+  /// That of the file's header, if the caller has it. A long one is slow to parse.
+  const Plan* plan = nullptr;
 };
 
 /// The JSON that a page draws its runs from (docs/reference/failures.md, "The data block"): tables,

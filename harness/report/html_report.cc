@@ -33,7 +33,7 @@ constexpr std::size_t kLinesMax = 200;  // of lists at the end
 std::string_view heading_of(const Violation& v) {
   if (v.contradiction) return "No order of these events is possible";
   if (v.broken) return "Impossible only in the order this run recorded";
-  return "Refuted by the backend's responses";
+  return "The store's responses show the failure";
 }
 
 std::string clause_words(const Clause& clause, const History& history) {
@@ -74,7 +74,11 @@ class ReportPage {
         judged_(*report.runs.front().report),
         shown_(with_short_names(file_.history)),
         timeline_(timeline_of(shown_)),
-        groups_(violation_groups(judged_, file_.history)) {}
+        groups_(violation_groups(judged_, file_.history)) {
+    if (plan_ != nullptr) return;
+    loaded_ = plan_of_config(file_.header.config);
+    if (loaded_) plan_ = &loaded_->plan;
+  }
 
   std::string write() {
     out_ = page_head(report_.title);
@@ -127,9 +131,9 @@ class ReportPage {
     }
     if (report_.runs.size() > 1) {
       add(out_,
-          "<p>Sentence and picture are of the run <em>{}</em>. In <em>{}</em>, below, the same "
-          "names "
-          "stand for other events.</p>\n",
+          "<p>This page has two runs. It explains the first (<em>{}</em>). The second "
+          "(<em>{}</em>) "
+          "is further down, and may use the same names for other things.</p>\n",
           markup(report_.runs[0].name), markup(report_.runs[1].name));
     }
     add(out_, "<p class=\"facts\">{}</p>\n", markup(facts()));
@@ -145,9 +149,9 @@ class ReportPage {
     };
     if (!calls || std::ranges::none_of(shown_.faults, is_shown_power_loss))
       return opening(words, shown_);
-    const Attempt<LoadedPlan> loaded = plan_of_config(file_.header.config);
     const std::string model =
-        loaded ? fmt::format(" (file system model: {})", to_string(loaded->plan.file_system)) : "";
+        plan_ != nullptr ? fmt::format(" (file system model: {})", to_string(plan_->file_system))
+                         : "";
     return fmt::format("After a power loss{}, {}", model, words);
   }
 
@@ -172,12 +176,7 @@ class ReportPage {
       if (!text.empty()) text += " \u00b7 ";
       text += fact;
     };
-    std::optional<Plan> plan;
-    if (!file_.header.config.empty()) {
-      if (const Attempt<LoadedPlan> loaded = plan_of_config(file_.header.config))
-        plan = loaded->plan;
-    }
-    if (plan && !plan->backend.empty()) also(plan->backend);
+    if (plan_ != nullptr && !plan_->backend.empty()) also(plan_->backend);
     if (!is_table()) {
       also(shown_.topics.size() == 1 ? "topic " + shown_.topics.front()
                                      : plural(shown_.topics.size(), "topic"));
@@ -204,14 +203,15 @@ class ReportPage {
       }
       also(unknown);
     }
-    if (!file_.history.faults.empty()) also(plural(file_.history.faults.size(), "fault"));
+    if (const auto faults = std::ranges::count(shown_.faults, false, &FaultWindow::is_failure))
+      also(plural(static_cast<std::size_t>(faults), "fault"));
     const Declaration& d = file_.history.declared;
     if (!is_table()) {
       also(fmt::format("checked: {}, {} reads, {}", to_string(d.level), to_string(d.reads),
                        d.scope == Scope::kAll ? "order across topics" : "order inside a topic"));
     }
     if (file_.header.seed) also(fmt::format("seed {}", *file_.header.seed));
-    if (plan) also(fmt::format("{} scheduling", to_string(plan->strategy.kind)));
+    if (plan_ != nullptr) also(fmt::format("{} scheduling", to_string(plan_->strategy.kind)));
     // What campaigns and a corpus file the run under, whatever the page begins with.
     if (const Violation* filed = first_broken(judged_)) also("fingerprint " + fingerprint(*filed));
     if (!report_.made_by.empty()) also(report_.made_by);
@@ -227,7 +227,7 @@ class ReportPage {
     const bool first = index == 0;
     add(out_, "<{} class=\"conflict\" id=\"v{}\">\n", first ? "section" : "details", index + 1);
     if (first) {
-      add(out_, "<h2>{}</h2>\n<p class=\"breaks\">Breaks {}.</p>\n", heading_of(v),
+      add(out_, "<h2>{}</h2>\n<p class=\"breaks\">What breaks: {}.</p>\n", heading_of(v),
           listed(group.guarantees));
     } else {
       add(out_, "<summary><strong>{}</strong>: {}</summary>\n", listed(group.guarantees),
@@ -455,6 +455,8 @@ class ReportPage {
   }
 
   const HtmlReport& report_;
+  const Plan* plan_ = report_.runs.front().plan;  // of the first run; null if it is not known
+  Attempt<LoadedPlan> loaded_{};
   const HistoryFile& file_;
   const Report& judged_;
   const History shown_;

@@ -144,7 +144,9 @@ RunResult Runner::Parts::run_undisturbed(const Plan& plan, const History* record
     }
   }
   // What an earlier store left running in the process can make it fail, but cannot reach the files.
-  const bool has_failed = result.failure || result.report.cut_off || !result.errors.empty();
+  // An error may be the very failure that is being shrunk.
+  const bool has_failed = result.failure || result.report.cut_off ||
+                          (!result.errors.empty() && !options_.shares_process);
   if (has_failed && !abandoned_ && disk_ != nullptr && disk_->give_up_reuse()) {
     const std::string problem = result.failure ? result.failure->text
                                 : result.errors.empty()
@@ -313,8 +315,10 @@ void Runner::Parts::prepare_faults(const Plan& plan, const History* recorded) {
   if (cluster_ != nullptr) cluster_->expect_faults(kinds_of_long_faults(plan), !is_drawn);
   if (disk_ == nullptr) return;
   // A replay gets a new process, as it does in a new campaign.
+  const bool is_candidate =
+      options_.shares_process && !plan.script.empty() && faults_of_run(plan).empty();
   disk_->prepare(faults_of_run(plan),
-                 is_drawn && !cuts_store(plan) && !reopens_in_new_process(plan));
+                 (is_drawn || is_candidate) && !cuts_store(plan) && !reopens_in_new_process(plan));
 }
 
 // What the run of `plan` is checked against, once the backend has been reset for it.

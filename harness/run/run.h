@@ -136,6 +136,9 @@ struct RunnerOptions {
   std::function<bool(std::size_t)> skips_call{};
   /// If set, a script makes no more calls once it returns true.
   std::function<bool()> is_late{};
+  /// Scripts without faults share the process of a store in a folder, as drawn runs do. The caller
+  /// has to confirm a failure in a new process.
+  bool shares_process = false;
 };
 
 /// Makes runs on one backend, one after another, from a plan to a verdict.

@@ -93,16 +93,21 @@ Plan LastRun::script_plan(const Plan& plan) const {
   return made;
 }
 
+HistoryHeader header_of_run(const Plan& plan) {
+  HistoryHeader header;
+  header.seed = plan.seed;
+  header.plan_hash = plan_hash(plan);
+  header.run = std::string(RunTag(run_id(plan)).text());
+  header.config = plan_to_config(plan);
+  header.faults = plan.faults;
+  return header;
+}
+
 HistoryFile LastRun::history_file(const Plan& plan) const {
-  const Plan made = explicit_plan(plan);
   HistoryFile file;
+  file.header = header_of_run(explicit_plan(plan));
   file.history = history;
   if (!plan.records_calls) file.history.calls.clear();
-  file.header.seed = made.seed;
-  file.header.plan_hash = plan_hash(made);
-  file.header.run = std::string(RunTag(run_id(made)).text());
-  file.header.config = plan_to_config(made);
-  file.header.faults = made.faults;
   if (recorder != nullptr) file.other_lines = recorder->hold_lines();
   return file;
 }

@@ -32,4 +32,7 @@ struct LastRun {
 /// Replaces the id of a run in `text` by {run}, and the path of a temporary folder by {folder}.
 void hide_names_of_run(const std::string& id, std::string& text);
 
+/// The header of the history of `plan`, whose choices are explicit.
+[[nodiscard]] HistoryHeader header_of_run(const Plan& plan);
+
 }  // namespace causalcheck

@@ -48,12 +48,19 @@ struct ShrinkOptions {
   ShrinkMatch match = ShrinkMatch::kFirstBroken;
   /// Armed for each run, when there is one.
   Watch* watch = nullptr;
-  /// A script gets so many candidates even after `time`, up to ten times that or two minutes more,
-  /// so that the failures of slow stores shrink too.
+  /// So many runs are made even after `time`, for up to two minutes more, so that failures
+  /// shrink on slow stores and busy machines too.
   std::uint32_t candidates_least = 0;
   /// A plan with at most this many events is shrunk no further. Scripts ignore it.
   std::optional<std::uint64_t> events_enough{};
+  /// If set, `time` and `candidates_least` start again with each gain, and this limits the whole.
+  std::optional<std::chrono::nanoseconds> time_max{};
 };
+
+/// The default `shrink_time` of a test, which shrinks for as long as that gains. The nanosecond
+/// tells it from ten seconds that a test has set as its limit.
+inline constexpr std::chrono::nanoseconds kDefaultShrinkTime =
+    std::chrono::seconds(10) + std::chrono::nanoseconds(1);
 
 /// What one run of a candidate came to.
 struct ShrinkTrial {
@@ -75,7 +82,7 @@ struct ShrunkPlan {
   std::uint64_t events_before = 0;
   std::uint64_t events = 0;
   std::uint64_t runs = 0;    // that were made
-  bool fixed_point = false;  // no single step makes it smaller; otherwise the budget was spent
+  bool fixed_point = false;  // no single step makes it smaller; otherwise some were not tried
 };
 
 /// The same with the evidence of its last runs.

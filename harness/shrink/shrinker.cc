@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "harness/shrink/budget.h"
 #include "harness/workload/plan/split_mix.h"
 
 namespace causalcheck {
@@ -43,8 +44,8 @@ std::uint64_t key_of(const Plan& plan) {
 }  // namespace
 
 Shrinker::Shrinker(const Run& run, const Plan& failing, std::string_view kind,
-                   const ShrinkOptions& options)
-    : run_(run), options_(options), kind_(kind), clients_(failing.clients) {
+                   const ShrinkOptions& options, ShrinkBudget& budget)
+    : run_(run), options_(options), budget_(budget), kind_(kind), clients_(failing.clients) {
   best_.plan = failing;
 }
 
@@ -56,7 +57,7 @@ ShrunkPlan Shrinker::shrink() {
     } while ((redraw() || start_over() || wander()) && !cut_off_);
     best_.fixed_point = !cut_off_;
   }
-  report_progress(Clock::now());
+  report_progress();
   return std::move(best_);
 }
 
@@ -297,6 +298,7 @@ void Shrinker::take(Plan candidate, ShrinkTrial trial) {
   candidate.choices = std::move(trial.consumed);
   trim(*candidate.choices);
   tried_.insert(key_of(candidate));
+  budget_.note_size(trial.events);
   best_.plan = std::move(candidate);
   best_.events = trial.events;
   events_needed_ = trial.events_needed;
@@ -305,6 +307,7 @@ void Shrinker::take(Plan candidate, ShrinkTrial trial) {
 // At least one run is made, unless a program has lost a client or a topic that it needs.
 bool Shrinker::fails(const Plan& candidate, ShrinkTrial& trial) {
   if (!candidate.program.empty() && !validate(candidate)) return false;
+  budget_.count_run();
   const std::uint32_t tries = std::max(options_.tries, 1U);
   for (std::uint32_t i = 0; i < tries && (i == 0 || !spent()); ++i) {
     trial = run_(candidate);
@@ -323,14 +326,15 @@ bool Shrinker::spent() {
   const Clock::time_point now = Clock::now();
   if (now - reported_ >= kProgressInterval) {
     reported_ = now;
-    report_progress(now);
+    report_progress();
   }
-  return now - began_ >= options_.time;
+  return budget_.is_spent();
 }
 
-void Shrinker::report_progress(Clock::time_point now) const {
+void Shrinker::report_progress() const {
   if (!options_.progress) return;
-  options_.progress({best_.runs, best_.events_before, best_.events, now - began_, &best_.plan});
+  options_.progress(
+      {best_.runs, best_.events_before, best_.events, budget_.elapsed(), &best_.plan});
 }
 
 }  // namespace causalcheck

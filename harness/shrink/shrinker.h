@@ -15,14 +15,16 @@
 
 namespace causalcheck {
 
+class ShrinkBudget;
+
 /// The search of shrink_plan, which see. No part of any interface.
 class Shrinker {
  public:
   using Run = std::function<ShrinkTrial(const Plan&)>;
 
   /// All that is handed over must outlive this object.
-  Shrinker(const Run& run, const Plan& failing, std::string_view kind,
-           const ShrinkOptions& options);
+  Shrinker(const Run& run, const Plan& failing, std::string_view kind, const ShrinkOptions& options,
+           ShrinkBudget& budget);
   [[nodiscard]] ShrunkPlan shrink();
 
  private:
@@ -55,14 +57,14 @@ class Shrinker {
   void take(Plan candidate, ShrinkTrial trial);
   bool fails(const Plan& candidate, ShrinkTrial& trial);
   [[nodiscard]] bool spent();
-  void report_progress(Clock::time_point now) const;
+  void report_progress() const;
   [[nodiscard]] const Choices& choices() const { return *best_.plan.choices; }
 
   const Run& run_;
   const ShrinkOptions& options_;
+  ShrinkBudget& budget_;
   std::string kind_;
-  const Clock::time_point began_ = Clock::now();
-  Clock::time_point reported_ = began_;
+  Clock::time_point reported_ = Clock::now();
   const std::uint32_t clients_;  // of the plan that shrinking began with
   ShrunkPlan best_{};
   std::uint64_t events_needed_ = 0;

@@ -28,6 +28,7 @@
 #include "harness/run/run_again.h"
 #include "harness/search/search_text.h"
 #include "harness/search/small_first.h"
+#include "harness/shrink/budget.h"
 #include "harness/store/simulated.h"
 #include "harness/store/takes_turns.h"
 #include "harness/support/current_exception.h"
@@ -114,6 +115,7 @@ CampaignOptions campaign_of(const BackendMaker& make, const BackendTestOptions& 
   if (options.shrink_time.count() > 0) {
     campaign.shrink = ShrinkOptions{};
     campaign.shrink->time = options.shrink_time;
+    if (options.shrink_time == kDefaultShrinkTime) follow_gains(*campaign.shrink);
   }
   return campaign;
 }
@@ -318,6 +320,7 @@ Attempt<void> fit_to_backend(const BackendTestOptions& options, const TestVariab
 CampaignResult explore_for_test(CampaignOptions campaign, const BackendTestOptions& options,
                                 bool begins_small,
                                 const std::function<void(const std::string&)>& say) {
+  show_shrinking(campaign, say);
   const RunningFile running(campaign.out, campaign.plan.backend);
   if (!running.left_behind().empty()) {
     say("The last process of this test died in: " + running.left_behind());
@@ -420,7 +423,8 @@ BackendTestResult test_backend(const BackendMaker& make, const BackendTestOption
     return result;
   }
   if (!found.found.empty()) {
-    result.failures.push_back(violation_failure(campaign, found, found.found.front().guarantee));
+    result.failures.push_back(violation_failure(campaign, found, found.found.front().guarantee) +
+                              runs_line(found));
   }
   if (found.verdict.verdict == Verdict::kHolds) {
     std::string checked = checked_text(found.summary);

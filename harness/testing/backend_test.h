@@ -44,8 +44,8 @@ struct BackendTestOptions {
   SettingsOverride settings{};
   /// Where failing runs leave their artifacts, in folders named after the test.
   std::string out = "causalcheck-out";
-  /// How long each kind of violation is shrunk; zero: not at all.
-  std::chrono::nanoseconds shrink_time = std::chrono::seconds(10);
+  /// How long each kind of violation is shrunk at most; zero: not at all.
+  std::chrono::nanoseconds shrink_time = kDefaultShrinkTime;
   /// Where set, the test goes through all of this in the place of seeds, each time from the start.
   std::optional<SearchScope> every_interleaving{};
   /// As --max-error-rate, --call-timeout and --stall-timeout of `causalcheck fuzz`.

@@ -18,7 +18,9 @@
 #include "checker/datum.h"
 #include "harness/testing/typed_data.h"
 
-// Prints the messages of nodes for a failure's report: by their operator<<, or else field by field.
+// Prints the messages of nodes for a failure's report: as CAUSALCHECK_FIELDS says, by their
+// operator<<, or else field by field. Names are never added unasked, since a saved history has the
+// text of each message, and a replay has to repeat it.
 namespace causalcheck {
 
 template <class T>
@@ -107,28 +109,28 @@ std::string joined(const Fields&... fields) {
 
 template <std::size_t kCount, class T>
 std::string text(const T& value) {
-#define CAUSALCHECK_FIELDS(number, ...) \
-  if constexpr (kCount == (number)) {   \
-    const auto& [__VA_ARGS__] = value;  \
-    return joined(__VA_ARGS__);         \
+#define CAUSALCHECK_BIND(number, ...)  \
+  if constexpr (kCount == (number)) {  \
+    const auto& [__VA_ARGS__] = value; \
+    return joined(__VA_ARGS__);        \
   }
-  CAUSALCHECK_FIELDS(1, f1)
-  CAUSALCHECK_FIELDS(2, f1, f2)
-  CAUSALCHECK_FIELDS(3, f1, f2, f3)
-  CAUSALCHECK_FIELDS(4, f1, f2, f3, f4)
-  CAUSALCHECK_FIELDS(5, f1, f2, f3, f4, f5)
-  CAUSALCHECK_FIELDS(6, f1, f2, f3, f4, f5, f6)
-  CAUSALCHECK_FIELDS(7, f1, f2, f3, f4, f5, f6, f7)
-  CAUSALCHECK_FIELDS(8, f1, f2, f3, f4, f5, f6, f7, f8)
-  CAUSALCHECK_FIELDS(9, f1, f2, f3, f4, f5, f6, f7, f8, f9)
-  CAUSALCHECK_FIELDS(10, f1, f2, f3, f4, f5, f6, f7, f8, f9, f10)
-  CAUSALCHECK_FIELDS(11, f1, f2, f3, f4, f5, f6, f7, f8, f9, f10, f11)
-  CAUSALCHECK_FIELDS(12, f1, f2, f3, f4, f5, f6, f7, f8, f9, f10, f11, f12)
-  CAUSALCHECK_FIELDS(13, f1, f2, f3, f4, f5, f6, f7, f8, f9, f10, f11, f12, f13)
-  CAUSALCHECK_FIELDS(14, f1, f2, f3, f4, f5, f6, f7, f8, f9, f10, f11, f12, f13, f14)
-  CAUSALCHECK_FIELDS(15, f1, f2, f3, f4, f5, f6, f7, f8, f9, f10, f11, f12, f13, f14, f15)
-  CAUSALCHECK_FIELDS(16, f1, f2, f3, f4, f5, f6, f7, f8, f9, f10, f11, f12, f13, f14, f15, f16)
-#undef CAUSALCHECK_FIELDS
+  CAUSALCHECK_BIND(1, f1)
+  CAUSALCHECK_BIND(2, f1, f2)
+  CAUSALCHECK_BIND(3, f1, f2, f3)
+  CAUSALCHECK_BIND(4, f1, f2, f3, f4)
+  CAUSALCHECK_BIND(5, f1, f2, f3, f4, f5)
+  CAUSALCHECK_BIND(6, f1, f2, f3, f4, f5, f6)
+  CAUSALCHECK_BIND(7, f1, f2, f3, f4, f5, f6, f7)
+  CAUSALCHECK_BIND(8, f1, f2, f3, f4, f5, f6, f7, f8)
+  CAUSALCHECK_BIND(9, f1, f2, f3, f4, f5, f6, f7, f8, f9)
+  CAUSALCHECK_BIND(10, f1, f2, f3, f4, f5, f6, f7, f8, f9, f10)
+  CAUSALCHECK_BIND(11, f1, f2, f3, f4, f5, f6, f7, f8, f9, f10, f11)
+  CAUSALCHECK_BIND(12, f1, f2, f3, f4, f5, f6, f7, f8, f9, f10, f11, f12)
+  CAUSALCHECK_BIND(13, f1, f2, f3, f4, f5, f6, f7, f8, f9, f10, f11, f12, f13)
+  CAUSALCHECK_BIND(14, f1, f2, f3, f4, f5, f6, f7, f8, f9, f10, f11, f12, f13, f14)
+  CAUSALCHECK_BIND(15, f1, f2, f3, f4, f5, f6, f7, f8, f9, f10, f11, f12, f13, f14, f15)
+  CAUSALCHECK_BIND(16, f1, f2, f3, f4, f5, f6, f7, f8, f9, f10, f11, f12, f13, f14, f15, f16)
+#undef CAUSALCHECK_BIND
 }
 
 /// Without its namespaces and template arguments.
@@ -138,6 +140,11 @@ std::string name_of() {
   name.resize(std::min(name.find('<'), name.size()));
   return name.substr(name.find_last_of(':') + 1);
 }
+
+template <class T>
+concept Named = requires(const T& value) {
+  causalcheck_named_fields(std::type_identity<T>(), value);
+};
 
 template <class T>
 concept Streamed = requires(std::ostream& out, const T& value) {
@@ -156,6 +163,8 @@ std::string message_text(const T& value) {
   using namespace message_fields;
   if constexpr (std::is_same_v<T, Datum>) {
     return value.json();
+  } else if constexpr (Named<T>) {
+    return name_of<T>() + '{' + causalcheck_named_fields(std::type_identity<T>(), value) + '}';
   } else if constexpr (std::is_same_v<T, bool>) {
     return value ? "true" : "false";
   } else if constexpr (std::is_integral_v<T>) {
@@ -194,3 +203,32 @@ std::string message_text(const T& value) {
 }
 
 }  // namespace causalcheck
+
+/// Makes a message or a state print the names of these fields, of which there are up to 64. It
+/// follows the type, in its namespace.
+///
+///     CAUSALCHECK_FIELDS(Vote, term, granted);  // Vote{term: 4, granted: true}
+#define CAUSALCHECK_FIELDS(Type, ...)                                                           \
+  [[maybe_unused]] inline std::string causalcheck_named_fields(std::type_identity<Type>,        \
+                                                               const Type& causalcheck_value) { \
+    std::string causalcheck_text;                                                               \
+    CAUSALCHECK_RESCAN_64(CAUSALCHECK_ADD_FIELDS(__VA_ARGS__))                                  \
+    return causalcheck_text.substr(2);                                                          \
+  }                                                                                             \
+  static_assert(::causalcheck::message_fields::Named<Type>,                                     \
+                "put CAUSALCHECK_FIELDS into the namespace of " #Type ", before its first use")
+
+// A macro cannot call itself, so each rescan of the text expands one more field.
+#define CAUSALCHECK_ADD_FIELDS(field, ...)                                                     \
+  causalcheck_text += ", " #field ": " + ::causalcheck::message_text(causalcheck_value.field); \
+  __VA_OPT__(CAUSALCHECK_ADD_MORE CAUSALCHECK_NO_ARGUMENTS(__VA_ARGS__))
+#define CAUSALCHECK_ADD_MORE() CAUSALCHECK_ADD_FIELDS
+#define CAUSALCHECK_NO_ARGUMENTS ()
+#define CAUSALCHECK_RESCAN(...) __VA_ARGS__
+#define CAUSALCHECK_RESCAN_8(...)                                              \
+  CAUSALCHECK_RESCAN(CAUSALCHECK_RESCAN(CAUSALCHECK_RESCAN(CAUSALCHECK_RESCAN( \
+      CAUSALCHECK_RESCAN(CAUSALCHECK_RESCAN(CAUSALCHECK_RESCAN(__VA_ARGS__)))))))
+#define CAUSALCHECK_RESCAN_64(...)                                                         \
+  CAUSALCHECK_RESCAN_8(                                                                    \
+      CAUSALCHECK_RESCAN_8(CAUSALCHECK_RESCAN_8(CAUSALCHECK_RESCAN_8(CAUSALCHECK_RESCAN_8( \
+          CAUSALCHECK_RESCAN_8(CAUSALCHECK_RESCAN_8(CAUSALCHECK_RESCAN_8(__VA_ARGS__))))))))

@@ -327,5 +327,19 @@ TEST(NotTested, AreFaultsThatDoNotReachTheStore) {
             HasSubstr("only clients were cut off"), HasSubstr("retries in the adapter")));
 }
 
+TEST(NotTested, AreNoFaultsOfNetworksForAnEmbeddedStore) {
+  CampaignOptions options = campaign_on(never_fails());
+  options.plan.faults = choose_faults("heavy", **options.make_backend()).value();
+  CampaignSummary summary = run_campaign(options).summary;
+  for (FaultTally& tally : summary.faults) tally.fired = tally.hit = 7;
+  EXPECT_THAT(checked_text(summary), AllOf(HasSubstr("drop-answer"), Not(HasSubstr("7 crash"))));
+  summary.reach.owns_folder = true;
+  summary.faults[static_cast<std::size_t>(FaultKind::kCrash)].asked = true;
+  EXPECT_THAT(checked_text(summary),
+              AllOf(HasSubstr("outside the store"), HasSubstr("7 crash"), HasSubstr("power-loss"),
+                    Not(HasSubstr("drop-answer")), Not(HasSubstr("partitions")),
+                    Not(HasSubstr("retries")), Not(HasSubstr("skew"))));
+}
+
 }  // namespace
 }  // namespace causalcheck

@@ -14,16 +14,20 @@ def call(verb, *args, **more):
     return {"invoke": verb, "args": args, **more}
 
 
+def kind_in(replay):
+    return re.search(r"kind of failure (\w{8})", replay)[1]
+
+
 class Failures(ProgramTest):
     def setUp(self):
         super().setUp()
         self.needs(shutil.which("node"), "node")
 
-    def keep(self, backend, *script, **judged_by):
+    def keep(self, backend, *script, kind="00000000", **judged_by):
         plan = {"format": "causalcheck-plan", "version": 1, "backend": backend, "store": "disposable", "script": script}
         (self.folder / "kept").mkdir(exist_ok=True)
         self.write("plan.json", json.dumps(plan))
-        self.write("kept/one.json", json.dumps({"format": "causalcheck-corpus", "version": 1, "class": "00000000", "sentence": "",
+        self.write("kept/one.json", json.dumps({"format": "causalcheck-corpus", "version": 1, "class": kind, "sentence": "",
                                                 "judged_by": {"claims": [], **judged_by}, "plan": plan}))
 
     def replay(self, program, *script, **env):
@@ -38,8 +42,11 @@ class Kept(Failures):
 
     def test_a_crash_follows_the_file_call_that_has_moved(self):
         puts = [call("put", key, "v1") for key in "abcd"]
-        self.keep(LEDGER, *puts[:3], puts[3] | {"faults": [{"inject": "crash"}], "draws": [96, 4]}, call("get", "a", reconnects=True))
-        self.assertNotIn("other timing", self.in_test(LEDGER, 1, BUG="empties-log-first"))
+        script = *puts[:3], puts[3] | {"faults": [{"inject": "crash"}], "draws": [96, 4]}, call("get", "a", reconnects=True)
+        self.keep(LEDGER, *script)
+        said = self.in_test(LEDGER, 1, BUG="empties-log-first")
+        self.assertNotIn("other timing", said)
+        self.keep(LEDGER, *script, kind=kind_in(said))
         changed = {"BUG": "empties-log-first", "CHANGE": "log-file"}
         said = self.in_test(LEDGER, 1, **changed)
         self.assertIn("still fail with other timing", said)
@@ -56,6 +63,80 @@ class Kept(Failures):
         for command in "replay kept/one.json", f"fuzz '{BROADCAST}' --corpus kept --seed 1":
             self.assertIn("other timing", self.sh(f"causalcheck {command}", 1, **changed))
         self.assertIn("passes now", self.in_test(BROADCAST, 0, CHANGE="later-send"))
+
+    TWO_BUGS = API + """serve((env) => env.nodes(2, (node) => {
+      let rows = new Map();
+      const served = (verb) => (...args) => { if (node.id) throw new Rejected(); return verb(...args); };
+      if (process.env.LOSES) node.after(Number(process.env.LOSES), () => { rows = new Map(); });
+      return {put: served((key, value) => void rows.set(key, value)),
+              get: served((key) => { if (node.monotonic() > 100 && rows.has(key) && process.env.THROWS) throw new Error('stale'); return rows.get(key); })};
+    }, {consistency: 'linearizable'}), {disposable: true});"""
+
+    def test_a_variation_prefers_the_saved_kind_of_failure(self):
+        self.write("a.js", self.TWO_BUGS)
+        store, script = "exec:node a.js", (call("put", "a", "v1"), call("get", "a", after_ms=90))
+        self.keep(store, *script)
+        self.keep(store, *script, kind=kind_in(self.in_test(store, 1, LOSES="50")))
+        for run in (lambda **env: self.in_test(store, 1, **env), lambda **env: self.sh("causalcheck replay kept/one.json", 1, **env),
+                    lambda **env: self.sh(f"causalcheck fuzz '{store}' --corpus kept --seed 1", 1, **env)):
+            said = run(LOSES="300", THROWS="1")
+            self.assertIn("still fail with other timing", said)
+            self.assertNotIn("stale", said)
+            said = run(THROWS="1")
+            self.assertIn("may be another bug", said)
+            self.assertIn("stale", said)
+
+
+class Shrunk(Failures):
+    # A close forgets the deletes. Once the path FOUND exists, it does so only in the first folder that a process writes.
+    FOLDER = API + """const fs = require('node:fs');
+    fs.appendFileSync(process.env.STARTS, '.');
+    const folders = new Set();
+    serve(({folder}) => {
+      const file = `${folder}/data`, saved = fs.existsSync(file) ? JSON.parse(fs.readFileSync(file)) : [], map = new Map(saved);
+      const loses = () => !fs.existsSync(process.env.FOUND ?? '') || folders.size === 1;
+      return {put(key, value) { folders.add(folder); map.set(key, value); }, get: (key) => map.get(key), delete: (key) => void map.delete(key),
+              close: () => fs.writeFileSync(file, JSON.stringify([...(loses() ? saved : []), ...map])), contract: {keys: ['plain']}};
+    }, {folder: true});"""
+
+    def shrunk(self, store, flags="", **env):
+        self.env |= env
+        return self.result(f"fuzz 'exec:node {store}' --seed 1 --runs 400 --jobs 1 --confirm-time 0 {UNTIMED} {flags}", 1)["violations"][0]
+
+    def test_candidates_without_faults_share_a_process(self):
+        self.write("a.js", self.FOLDER)
+        shrunk = self.shrunk("a.js", STARTS=f"{self.folder}/starts")["shrunk"]
+        self.assertLessEqual(shrunk["calls"], 5)
+        self.assertLess(2 * len(self.read("starts")), shrunk["runs"])
+
+    def test_a_failure_of_only_the_first_store_of_a_process_shrinks(self):
+        self.write("a.js", self.FOLDER)
+        self.assertLessEqual(self.shrunk("a.js", "--events 12", FOUND=f"{self.folder}/causalcheck-out", STARTS=f"{self.folder}/starts")["shrunk"]["calls"], 5)
+
+    def test_a_bug_at_every_eleventh_write_shrinks(self):
+        self.write("a.js", API + """// The file arms the bug, so that a long run finds it.
+        serve(() => {
+          const rows = new Map(), mark = `${__dirname}/armed`, fs = require('node:fs');
+          let puts = 0;
+          return {put(key, value) { rows.set(key, value); if (++puts === 150) fs.writeFileSync(mark, ''); }, get: (key) => rows.get(key),
+                  maintain() { if (puts > 11 && puts % 11 === 0 && fs.existsSync(mark)) rows.clear(); }, contract: {keys: ['plain']}};
+        }, {disposable: true});""")
+        found = self.shrunk("a.js")
+        self.assertEqual((found["shrunk"]["calls"], found["shrunk"]["finished"]), (24, True))
+        self.assertIn(": 22 calls\n  maintain()", found["counterexample"])
+
+    def test_a_failure_of_convergence_does_not_shrink_to_a_slow_repair(self):
+        store = f"{SOURCE}/tests/network/last_writer.js eventual repairs-slowly"
+        found = self.shrunk(f"{store} repairs-no-overwrites", "--faults loss --shrink-runs 60")
+        self.assertLess(found["shrunk"]["calls"], 60)
+        self.assertIn('"awaits":"lag"', self.read(f"{found['artifact']}/shrunk/plan.json"))
+        replay = self.result(f"replay {found['artifact']}/shrunk --backend 'exec:node {store}' --times 1", 2)["replay"]
+        self.assertEqual(replay["same_violation"] + replay["other_violation"], 0)
+
+    def test_a_failed_test_says_how_many_runs_it_made(self):
+        self.write("a.js", API + "serve(() => ({put() {}, get() {}, contract: {evicts: false}}), {disposable: true});")
+        said = self.sh(f"causalcheck test --name t --again again --seed 1 --runs 9 --jobs 1 {FIND_ONLY} -- sh -c 'exec node a.js <&3 >&4'", 1)
+        self.assertRegex(said, r"the test made [1-9] runs?\n")
 
 
 class Known(Failures):
@@ -124,6 +205,12 @@ class Shown(Failures):
         keys = [f"{'k' * 100}{middle}{'k' * 100}" for middle in "ab"]
         said = self.replay("node a.js", *(call("put", key, "v1") for key in keys), call("get", keys[0]))
         self.assertEqual(len(set(re.findall(r"(?m)^  put.*", said))), 2, said)
+
+    def test_long_rows_of_calls_are_folded_or_counted(self):
+        self.write("a.js", API + "serve(() => ({put() {}, delete() {}, maintain() {}, get() {}}), {disposable: true});")
+        mixed = [call("put", "b", "v2"), call("delete", "b")] * 50
+        said = self.replay("node a.js", call("put", "a", "v1"), *mixed, *[call("maintain")] * 30, call("get", "a"))
+        self.assertRegex(said, r"\.\.\. \d+ more \(\d+ delete, \d+ put\)\n(.*\n){1,12}  maintain\(\) ... maintain\(\): 30 calls\n")
 
     def test_a_debugger_stops_before_the_failing_call(self):
         self.write("a.py", "import sys\nfrom causalcheck.api import serve\nsys.breakpointhook = lambda: print('stops')\n"

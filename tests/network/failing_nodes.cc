@@ -132,6 +132,24 @@ CAUSALCHECK_STORE(Nodes, AreInAFolder, {.folder = true}) {
   return writes_in_order([] { throw std::logic_error("a gap"); }, "reliable");
 }
 
+struct Vote {
+  int term = 0;
+  bool granted = false;
+  Printable by{};
+};
+CAUSALCHECK_FIELDS(Vote, term, granted, by);
+
+struct Ballot {
+  std::vector<Vote> votes;
+  std::string unnamed;
+};
+CAUSALCHECK_FIELDS(Ballot, votes);
+
+TEST(MessageText, NamesTheFieldsThatAreListed) {
+  EXPECT_EQ(message_text(std::pair(1, Ballot{{{4, true}}, "x"})),
+            "{1, Ballot{votes: [Vote{term: 4, granted: true, by: mine}]}}");
+}
+
 TEST(MessageText, HasEachField) {
   EXPECT_EQ(message_text(Nested{Write{"k", "v", 3}, {}, {{"a", {1, 2}}}, std::chrono::seconds(1)}),
             R"(Nested{Write{"k", "v", 3}, none, [{"a", [1, 2]}], 1000, Opaque})");

@@ -9,7 +9,7 @@ function replica(node, is) {
   if (kept.undo) rows.set(...kept.undo);
   delete kept.undo;
   const isOut = () => hasRestarted && node.id === 2 && (is('never-rejoins') || (is('rejoins-late') && ticks < 100));
-  const spread = () => node.peers.forEach((peer) => node.send(peer, [...rows]));
+  const spread = (some = [...rows]) => node.peers.forEach((peer) => node.send(peer, some));
   let ticks = 0, wroteAt = 0, writes = 0, compactions = 0;
   node.onMessage((from, theirs) => theirs.forEach(([key, row]) => {
     kept.clock = Math.max(kept.clock, Math.floor(row.time));
@@ -19,7 +19,8 @@ function replica(node, is) {
     ++ticks;
     delete kept.undo;
     if (is('drops-tombstones')) rows.forEach((row, key) => node.monotonic() > row.deletedAt + 5000 && rows.delete(key));
-    if (is('repairs-slowly') ? ticks % 3000 === 0 : !is('gives-up') || ticks < wroteAt + 60) spread();
+    if (is('repairs-slowly') ? ticks % 3000 !== 0 : is('gives-up') && ticks >= wroteAt + 60) return;
+    spread([...rows].filter(([, row]) => !row.isSkipped));
   });
   if (is('sweeps')) node.every(900_000, () => is('sweeps-all') && rows.clear());
   const get = (key) => {
@@ -31,7 +32,8 @@ function replica(node, is) {
     if (is('throws-at-long') && value?.length > 100) throw new Error('too long');
     if (is('fails-late') && kept.clock >= 100) throw new Error('no snapshot');
     const time = Math.max(is('trusts-clock') ? 0 : kept.clock + 1, is('reads-clock') ? node.now() * 64 + (++writes % 64) : 0);
-    rows.set(key, {value: is('trims') ? value?.trim() : value, time: (kept.clock = time) + node.id / 4});
+    const skipped = is('repairs-no-overwrites') && rows.has(key) && {isSkipped: true};
+    rows.set(key, {value: is('trims') ? value?.trim() : value, time: (kept.clock = time) + node.id / 4, ...skipped});
     if (is('drops-tombstones') && value === undefined) rows.get(key).deletedAt = node.monotonic();
     wroteAt = ticks;
     if (!is('spreads-late')) spread();

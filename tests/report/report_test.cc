@@ -346,7 +346,7 @@ TEST(HtmlReport, SaysOfTwoRunsWhichOneItsPictureShows) {
                    {},
                    Grounding::kHappenedBefore,
                    {{"shrunk", &file, &report}, {"as recorded", &file, &report}}});
-  EXPECT_THAT(page, HasSubstr("Sentence and picture are of the run <em>shrunk</em>."));
+  EXPECT_THAT(page, HasSubstr("It explains the first (<em>shrunk</em>)."));
 }
 
 TEST(HtmlReport, ExplainsTheSignsOfItsPictureAndNoOthers) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "checker/model/table_offer.h"
+#include "harness/shrink/replay/classes.h"
 #include "harness/shrink/scripts/variations.h"
 #include "harness/store/backend_powers.h"
 #include "harness/store/offers_api.h"
@@ -36,10 +37,24 @@ void heal_before_settling(CallScript& script) {
                                     .timing = {.after_ms = settle->timing.after_ms}});
 }
 
+/// The later ones say more of a saved failure.
+enum class Variation : std::uint8_t { kPasses, kKnownFailure, kOtherFailure, kSavedFailure };
+
+Variation outcome_of_variation(Report report, const std::set<std::string>& classes,
+                               std::vector<KnownFailure> known) {
+  if (report.verdict != Verdict::kBreaks) return Variation::kPasses;
+  accept_known(known, report);
+  if (report.verdict != Verdict::kBreaks) return Variation::kKnownFailure;
+  return classes.empty() || shows_any(classes, report) ? Variation::kSavedFailure
+                                                       : Variation::kOtherFailure;
+}
+
 }  // namespace
 
-VariedReplays replay_variations(const Plan& plan, Backend& backend,
-                                const std::function<RunResult(const Plan&)>& run) {
+VariedReplays replay_variations(const Plan& plan, const std::set<std::string>& classes,
+                                const std::vector<KnownFailure>& known, Backend& backend,
+                                const std::function<RunResult(const Plan&)>& run,
+                                const std::function<void(const Plan&, const RunResult&)>& take) {
   const FaultPowers powers = powers_of(backend);
   const auto network = offer_among(powers).network;
   VariedReplays replays;
@@ -53,7 +68,8 @@ VariedReplays replay_variations(const Plan& plan, Backend& backend,
       (!plan.faults.empty() || std::ranges::any_of(plan.script, &ScriptEntry::start));
   const auto until = std::chrono::steady_clock::now() + kVariationsTime;
   std::set<std::string> tried{plan_hash(plan)};
-  for (std::uint32_t round = 0; round < rounds; ++round) {
+  Variation best = Variation::kPasses;
+  for (std::uint32_t round = 0; round < rounds && best != Variation::kSavedFailure; ++round) {
     if (tried.size() > least && std::chrono::steady_clock::now() > until) break;
     Plan varied = network ? varied_on_network(plan, network->nodes, round) : plan;
     if (network && round % 4 == 3) heal_before_settling(varied.script);
@@ -65,9 +81,16 @@ VariedReplays replay_variations(const Plan& plan, Backend& backend,
     if (!validate(varied) || !tried.insert(plan_hash(varied)).second) continue;
     const RunResult result = run(varied);
     if (result.failure) break;
-    if (result.report.verdict == Verdict::kBreaks) return {replays.passed, std::move(varied)};
+    const Variation outcome = outcome_of_variation(result.report, classes, known);
+    if (outcome > best) {
+      best = outcome;
+      replays.is_other_failure =
+          outcome != Variation::kSavedFailure &&
+          (outcome == Variation::kOtherFailure || !shows_any(classes, result.report));
+      take(replays.failing.emplace(std::move(varied)), result);
+    }
     if (result.has_hung) break;
-    if (!result.report.cut_off) ++replays.passed;
+    if (outcome == Variation::kPasses && !result.report.cut_off) ++replays.passed;
   }
   return replays;
 }

@@ -406,7 +406,8 @@ void add_fuzz_flags(CLI::App* command, FuzzArguments* a) {
   command
       ->add_option(
           "--shrink-time", a->shrink_time,
-          "Time limit for shrinking each kind of violation, 20s by default; 0 turns shrinking off")
+          "Time limit for shrinking each kind of violation; 0 turns shrinking off. By default it "
+          "goes on while it gains, for up to 5m")
       ->type_name("TIME");
   command
       ->add_option("--shrink-runs", a->shrink_runs,

@@ -102,7 +102,7 @@ struct Shown {
 /// With `is_whole`, the verdict comes first, and then all guarantees. Otherwise there is only the
 /// failure, and the verdict comes last.
 Shown shown_run(const Report& report, const History& history, bool is_whole) {
-  const std::string failure = is_whole ? "" : failure_text(report, history);
+  const std::string failure = is_whole ? "" : replayed_failure_text(report, history);
   if (failure.empty()) return {.verdict = report.verdict, .text = explain(report, history)};
   return {.verdict = report.verdict,
           .text = '\n' + failure,
@@ -259,13 +259,16 @@ ExitCode run_replay(const ReplayArguments& a) {
   }
   tally.problem = pass.problem();
   if (tally.is_missed() && tally.problem.empty() && a.times == 0 && !a.debug) {
-    RunResult last;
-    const VariedReplays varied = replay_variations(recorded->plan, store, [&](const Plan& one) {
-      return last = interrupt.requested() ? RunResult{.failure = RunFailure{}} : runner.run(one);
-    });
+    const auto run = [&](const Plan& one) {
+      return interrupt.requested() ? RunResult{.failure = RunFailure{}} : runner.run(one);
+    };
+    const auto take = [&](const Plan& one, const RunResult& made) {
+      shown = show(one, made.report, false);
+    };
+    const VariedReplays varied =
+        replay_variations(recorded->plan, classes_then, {}, store, run, take);
     if (varied.failing) {
-      tally.problem = kOnlyVariationFails;
-      shown = show(*varied.failing, last.report, false);
+      tally.problem = varied.finding();
       shown.text.insert(0, "  " + tally.problem + '\n');
     }
   }

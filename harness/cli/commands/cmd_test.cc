@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
+#include <fstream>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -11,6 +12,7 @@
 #include "adapters/hosts/exec/debug_terminal.h"
 #include "adapters/hosts/exec/exec_backend.h"
 #include "adapters/hosts/exec/store_folder.h"
+#include "checker/visible.h"
 #include "harness/campaign/named_test.h"
 #include "harness/cli/commands/cmd_fuzz.h"
 #include "harness/cli/commands/commands.h"
@@ -128,6 +130,10 @@ ExitCode run_test(const TestArguments& a) {
   const ParentWatch parent;
   options.stop = &interrupt.requested();
   options.keeps_unknown_runs = true;
+  // The runner shows our output only at the end. Without a terminal, nobody is waiting.
+  show_shrinking(options, [&a](const std::string& line) {
+    std::ofstream("/dev/tty", std::ios::in) << visible(a.name) << ": " << line << '\n';
+  });
 
   const auto make = [&] {
     return start_test(flags.backend, serving_command(a, variables->debug), test.runner);

@@ -14,7 +14,7 @@
 #include "harness/cli/documents/engine_of.h"
 #include "harness/cli/documents/results.h"
 #include "harness/formats/json/json_codec.h"
-#include "harness/shrink/scripts/script_trials.h"
+#include "harness/shrink/budget.h"
 #include "harness/support/text/hex_hash.h"
 #include "harness/sync/explain.h"
 #include "harness/sync/files.h"
@@ -247,15 +247,16 @@ Attempt<void> SyncSubject::shrink_one(const CampaignOptions& options, documents:
   std::stable_partition(recorded.report.findings.begin(), recorded.report.findings.end(),
                         is_target);
 
-  const auto began = Stopwatch::now();
+  ShrinkBudget budget(*options.shrink);
   ShrinkProgress now{.events_before = recorded.history.events.size()};
   bool has_budget = true;
   const documents::Run small = documents::shrink(engine, recorded, [&](const documents::Run& best) {
     now.events = best.history.events.size();
-    now.elapsed = Stopwatch::now() - began;
+    now.elapsed = budget.elapsed();
+    budget.note_size(now.events);
     if (options.shrink->progress) options.shrink->progress(now);
-    has_budget = !options.stopped() && !is_out_of_time(*options.shrink, now.elapsed, now.runs) &&
-                 now.runs++ < options.shrink->runs_max;
+    has_budget = !options.stopped() && !budget.is_spent() && now.runs++ < options.shrink->runs_max;
+    budget.count_run();
     return has_budget;
   });
   if (small.plan == recorded.plan) return {};

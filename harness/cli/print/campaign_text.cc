@@ -94,14 +94,6 @@ std::string long_fault_line(const LongFaultTally& tally) {
                                   : counted(tally.leader_changes, "leader change"));
 }
 
-std::string image_line(const CampaignSummary& s) {
-  std::vector<std::string> counts;
-  for (const auto& [name, tally] : s.asked_faults()) {
-    if (tally.images > 0) counts.push_back(fmt::format("{} after {}", grouped(tally.images), name));
-  }
-  return counts.empty() ? "" : fmt::format("  {:<20} {}\n", "folders opened", listed(counts));
-}
-
 std::string message_line(const Coverage& coverage) {
   if (coverage.node_calls == 0) return {};
   if (coverage.node_messages == 0)
@@ -120,7 +112,7 @@ std::string fault_lines(const CampaignSummary& s) {
         counted(tally.runs_armed, "run"), times(tally.fired), times(tally.hit),
         100 * per_run(tally.runs_hit, s));
   }
-  text += long_fault_line(s.long_faults) + image_line(s);
+  text += long_fault_line(s.long_faults) + crash_lines(s);
   return text.empty() ? text : "\n  faults\n" + text;
 }
 
@@ -282,7 +274,7 @@ std::string brief_lines(const CampaignSummary& s) {
     if (!why.empty() && !goes_without_saying(why)) unclaimed.push_back(id);
   }
   std::string text = checked_lines(s) + message_line(s.coverage) + long_fault_line(s.long_faults) +
-                     image_line(s) + method_lines(s) + call_error_lines(s) + latency_lines(s, true);
+                     method_lines(s) + call_error_lines(s) + latency_lines(s, true);
   if (s.holds.stalled > 0) text += holds_text(s.holds);
   if (!unclaimed.empty()) text += fmt::format("  {:<20} {}\n", "not checked", listed(unclaimed));
   return text + engine_lines(s);

@@ -56,7 +56,10 @@ void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& 
   const FaultSet not_missed = summary.reach.simulated ? kNotMissed | kDoubled : kNotMissed;
   const bool is_heavy =
       !summary.reach.has_network && (asked | unsupported | not_missed) == all_faults();
-  if (is_heavy && ((asked | unsupported) & kDoubled).empty()) {
+  // An embedded store has no network, no other nodes and no client library.
+  const bool is_embedded = summary.reach.owns_folder;
+  if (is_embedded) unsupported = unsupported & kFaultsOfFolder;
+  if (is_heavy && !is_embedded && ((asked | unsupported) & kDoubled).empty()) {
     all.push_back({"doubled-requests",
                    "requests that a client library or a proxy repeats: add duplicate to --faults"});
   }
@@ -70,7 +73,7 @@ void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& 
         {"network-faults",
          "faults of the network: every message arrived at once; leave out --faults none"});
   }
-  if (asked.contains(FaultKind::kPartition) && summary.reach.cuts_clients_only) {
+  if (asked.contains(FaultKind::kPartition) && summary.reach.cuts_clients_only && !is_embedded) {
     all.push_back({"node-partitions", "partitions between nodes: only clients were cut off"});
   }
   if (summary.reach.owns_folder && !asked.contains(FaultKind::kCrash) &&
@@ -87,7 +90,7 @@ void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& 
   if (!unreached.empty()) {
     all.push_back({"long-fault-targets", listed(unreached) + ": not reached; increase --time"});
   }
-  if (!(asked & kFaultsOfRequests).empty() && summary.reach.faults_above_adapter) {
+  if (!(asked & kFaultsOfRequests).empty() && summary.reach.faults_above_adapter && !is_embedded) {
     all.push_back({"adapter-retries",
                    "retries in the adapter or its client library: requests and responses were lost "
                    "above them"});
@@ -125,6 +128,25 @@ void add_refused_values(const AllValueOutcomes& values, std::vector<Untested>& a
       by_size.accepted == 0 ? ""
                             : " and accepted up to " + counted(by_size.longest_accepted, "byte"),
       "long values");
+}
+
+/// Those that hit. `heavy` has a dozen that never reach an embedded store, which are only counted.
+std::string faults_text(const CampaignSummary& summary) {
+  constexpr std::size_t kOutsideNamedMax = 4;
+  std::vector<std::string> hit;
+  std::vector<std::string> inside;
+  for (const auto& [name, tally] : summary.asked_faults()) {
+    if (tally.hit == 0) continue;
+    hit.push_back(name);
+    if (!(faults_of({name}) & kFaultsOfFolder).empty()) inside.push_back(name);
+  }
+  const std::size_t outside = hit.size() - inside.size();
+  if (summary.reach.owns_folder && outside > kOutsideNamedMax) {
+    hit = inside;
+    hit.push_back(
+        fmt::format("{} kinds that only delay or abandon calls, outside the store", outside));
+  }
+  return hit.empty() ? "none" : fmt::format("{}", fmt::join(hit, ", "));
 }
 
 std::string timeout_text(Time time) {
@@ -194,6 +216,20 @@ std::string small_programs_line(const CampaignSummary& summary) {
                      counted(points_in(summary.coverage.points_seen), "point"));
 }
 
+std::string crash_lines(const CampaignSummary& summary) {
+  std::vector<std::string> crashes;
+  std::vector<std::string> images;
+  for (const auto& [name, tally] : summary.asked_faults()) {
+    if (summary.reach.owns_folder && tally.fired > 0 && (name == "crash" || name == "power-loss"))
+      crashes.push_back(fmt::format("{} {}", grouped(tally.fired), name));
+    if (tally.images > 0) images.push_back(fmt::format("{} after {}", grouped(tally.images), name));
+  }
+  const auto line = [](const char* label, const std::vector<std::string>& counts) {
+    return counts.empty() ? "" : fmt::format("  {:<20} {}\n", label, listed(counts));
+  };
+  return line("crashes", crashes) + line("folders opened", images);
+}
+
 std::string checked_lines(const CampaignSummary& summary) {
   const bool is_each_key = levels_found(summary.coverage).claims_each_key;
   std::vector<std::string> checked;
@@ -204,13 +240,9 @@ std::string checked_lines(const CampaignSummary& summary) {
       if (id == Guarantee::kCausal && is_each_key) checked.back() += " (for each key)";
     }
   }
-  std::vector<std::string> hit;
-  for (const auto& [name, tally] : summary.asked_faults()) {
-    if (tally.hit > 0) hit.push_back(name);
-  }
   return fmt::format("  {:<20} {}\n  {:<20} {}\n", "checked", listed(checked), "faults",
-                     hit.empty() ? "none" : fmt::format("{}", fmt::join(hit, ", "))) +
-         small_programs_line(summary);
+                     faults_text(summary)) +
+         crash_lines(summary) + small_programs_line(summary);
 }
 
 std::string level_lines(const CampaignSummary& summary) {
@@ -243,6 +275,12 @@ std::string limit_flags(const RunLimits& limits) {
     flags += " --untested " + shell_word(fmt::format("{}", fmt::join(limits.untested, ",")));
   }
   return flags;
+}
+
+std::string shrinking_text(const ShrinkProgress& progress) {
+  return fmt::format("shrinking: from {} to {}",
+                     counted(progress.events_before, progress.counts_calls ? "call" : "event"),
+                     grouped(progress.events));
 }
 
 std::string shrunk_sizes(const FoundViolation& found) {

@@ -46,4 +46,11 @@ struct Untested {
 /// "136 calls to 3 and 1 fault" for a script, otherwise "120 events to 6".
 [[nodiscard]] std::string shrunk_sizes(const FoundViolation& found);
 
+/// How often a store in a folder was killed, and how many images of its folder were opened.
+[[nodiscard]] std::string crash_lines(const CampaignSummary& summary);
+
+struct ShrinkProgress;
+/// "shrinking: from 583 calls to 120"
+[[nodiscard]] std::string shrinking_text(const ShrinkProgress& progress);
+
 }  // namespace causalcheck

@@ -103,7 +103,9 @@ std::vector<CallScript> with_shorter_call(const CallScript& script, std::size_t 
 
 /// Such a plan with fewer calls, with gets in place of its last read, and with plain keys and
 /// values, as far as it still `fails`.
-Plan plainest_failure(Plan plan, const std::function<bool(const Plan&)>& fails) {
+/// `wrong_place` is that of the call that was wrong in the last plan that failed.
+Plan plainest_failure(Plan plan, const std::function<bool(const Plan&)>& fails,
+                      const std::function<std::size_t()>& wrong_place) {
   // The campaign waits meanwhile, so a failure that needs many calls is left to the shrinker.
   constexpr int kTrialsMax = 200;
   const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(10);
@@ -120,21 +122,35 @@ Plan plainest_failure(Plan plan, const std::function<bool(const Plan&)>& fails) 
   const auto size = [&] {
     return trials < kTrialsMax && std::chrono::steady_clock::now() < until ? plan.script.size() : 0;
   };
+  // So is what remains of a long life once it can lose no large part.
+  constexpr std::size_t kPartsOfALife = 16;
+  const auto is_life = [&] { return keys_written_in(plan.script) > kKeysOfAShortRun; };
+  bool is_stuck_life = false;
   const auto drop_calls = [&] {
-    for (std::size_t before = 0; before != size();) {
+    for (std::size_t before = 0; before != size() && !is_stuck_life;) {
       before = size();
-      drop_stretches(size, [&](std::size_t first, std::size_t count) {
-        if (is_sliver_of_fill(plan.script, first, count)) return;
-        try_first({without(plan.script, first, count)});
-      });
+      const bool is_coarse = is_life();
+      drop_stretches(
+          size,
+          [&](std::size_t first, std::size_t count) {
+            if (is_sliver_of_fill(plan.script, first, count)) return;
+            if (is_coarse && count < plan.script.size() / kPartsOfALife) return;
+            try_first({without(plan.script, first, count)});
+          },
+          is_coarse);
+      is_stuck_life = is_coarse && 2 * size() > before && is_life();
     }
   };
   shrink_by_phases(plan.script,
                    [&](const CallScript& one) { return size() > 0 && try_first({one}); });
   drop_calls();
   try_first(without_transactions(plan.script));
-  if (!try_first(with_gets_after_writes(plan.script))) {
-    try_first(with_gets_for_last_call(plan.script));
+  const std::size_t last = plan.script.size() - 1;
+  if (!try_first(with_gets_after_writes(plan.script)) &&
+      try_first(with_gets_for_last_call(plan.script)) && std::exchange(is_stuck_life, false)) {
+    // Of the many gets, only the wrong one is needed.
+    const std::size_t wrong = std::max(wrong_place(), last);
+    try_first({without(without(plan.script, wrong + 1, plan.script.size()), last, wrong - last)});
   }
   trials = std::min(trials, kTrialsMax / 2);
   drop_calls();
@@ -142,9 +158,9 @@ Plan plainest_failure(Plan plan, const std::function<bool(const Plan&)>& fails) 
   if (keys_written_in(plan.script) > kFewKeysMax) {
     trials = std::min(trials, kTrialsMax / 2);
     for (std::size_t place = size(); place-- > 0;) {
-      while (place < size() && try_first(with_shorter_call(plan.script, place, 0))) {
-      }
-      while (place < size() && try_first(with_shorter_call(plan.script, place, 1))) {
+      for (const int half : {0, 1}) {
+        while (place < size() && try_first(with_shorter_call(plan.script, place, half)))
+          is_stuck_life = false;
       }
     }
     drop_calls();
@@ -191,8 +207,9 @@ Cause find_cause(const Plan& plan, const History& history, const Violation& wron
     plainest = candidate;
     return true;
   };
+  const auto wrong_place = [&last] { return last->wrong.failure->call - 1; };  // after the offer
   std::optional<std::string> features =
-      causes.learn(plainest_failure(plainest, fails), plan.script, fails);
+      causes.learn(plainest_failure(plainest, fails, wrong_place), plan.script, fails);
   if (!features) return unreduced;
   // One method may have a bug in small stores, and another in large ones.
   if (!features->empty() && keys_written_in(plainest.script) > kFewKeysMax)

@@ -1,10 +1,12 @@
 #include "harness/shrink/scripts/long_scripts.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "harness/shrink/scripts/drop_elements.h"
 #include "harness/shrink/scripts/guesses.h"
 #include "harness/shrink/scripts/script_edits.h"
 #include "harness/shrink/scripts/simpler_names.h"
@@ -141,6 +143,22 @@ void shrink_long_script(const CallScript& best,
                         const std::function<bool(const CallScript&)>& attempt) {
   if (long_scripts::put_keys(best).size() <= long_scripts::kFewKeys) return;
   if (!has_overlaps(best) || attempt(in_sequence(best))) long_scripts::shrink(best, attempt);
+}
+
+void drop_rare_calls(const CallScript& best,
+                     const std::function<bool(const CallScript&)>& attempt) {
+  constexpr std::size_t kRareCallsMax = 8;
+  std::map<ApiVerb, std::size_t> counts;
+  for (const ScriptEntry& entry : best) ++counts[entry.invocation.verb];
+  for (std::size_t place = best.size(); place-- > 0;) {
+    if (counts[best[place].invocation.verb] <= kRareCallsMax && !best[place].is_involved)
+      attempt(without(best, place, 1));
+  }
+}
+
+bool is_worth_another_pass(const CallScript& before, const CallScript& after) {
+  if (before.empty() || after.size() <= kLongList) return before != after;
+  return 50 * after.size() <= 49 * before.size();
 }
 
 bool is_sliver_of_fill(const CallScript& script, std::size_t first, std::size_t count) {

@@ -17,6 +17,13 @@ namespace causalcheck {
 void shrink_long_script(const CallScript& best,
                         const std::function<bool(const CallScript&)>& attempt);
 
+/// Tries to drop each call of the verbs that have only a few, which a sample would miss.
+void drop_rare_calls(const CallScript& best, const std::function<bool(const CallScript&)>& attempt);
+
+/// Whether a pass has gained enough. A long script has to lose a fiftieth, and any other only has
+/// to change. An empty `before` stands for the first pass.
+[[nodiscard]] bool is_worth_another_pass(const CallScript& before, const CallScript& after);
+
 /// Whether these entries are so small a part of a long row of puts that a run is wasted on them.
 [[nodiscard]] bool is_sliver_of_fill(const CallScript& script, std::size_t first,
                                      std::size_t count);

@@ -6,6 +6,8 @@
 
 #include "harness/shrink/scripts/drop_elements.h"
 #include "harness/shrink/scripts/guesses.h"
+#include "harness/shrink/scripts/long_scripts.h"
+#include "harness/shrink/scripts/periods.h"
 #include "harness/shrink/scripts/script_edits.h"
 #include "harness/workload/plan/script_rules.h"
 
@@ -105,14 +107,19 @@ void reduce_network_script(ScriptTrials& trials, std::uint32_t nodes) {
           return trials.attempt(script);
         });
   };
-  for (CallScript before; size() > 0 && before != trials.script();) {
+  for (CallScript before; size() > 0 && is_worth_another_pass(before, trials.script());) {
     before = trials.script();
     trials.attempt(up_to_failure(before));
-    drop_stretches(size, [&](std::size_t first, std::size_t count) {
-      if (!trials.attempt(without_keeping_time(trials.script(), first, count)))
-        trials.attempt(without(trials.script(), first, count));
-    });
-    if (before != trials.script()) continue;
+    drop_stretches(
+        size,
+        [&](std::size_t first, std::size_t count) {
+          if (!trials.attempt(without_keeping_time(trials.script(), first, count)))
+            trials.attempt(without(trials.script(), first, count));
+        },
+        true);
+    if (is_worth_another_pass(before, trials.script())) continue;
+    drop_periods(trials.script(), [&](const CallScript& one) { return trials.attempt(one); });
+    if (before != trials.script() || size() > kLongList) continue;
     if (size() <= kEntriesTriedInPairs) {
       drop_a_pair(size, [&](std::size_t first, std::size_t second) {
         return trials.attempt(
@@ -134,14 +141,23 @@ bool shrink_with_short_endings(ScriptTrials& trials, const std::function<bool()>
     if (settle < script.size() && script[settle].awaits == from) script[settle].awaits = to;
     return script;
   };
-  const CallScript whole = trials.script();
-  trials.begin_with(with_ending(whole, kLag, kLink));
-  if (trials.script() == whole) return shrink();
+  CallScript hasty = with_ending(trials.script(), kLag, kLink);
+  if (hasty == trials.script()) return shrink();
+  trials.keep_steps();
+  trials.begin_with(std::move(hasty));
   const bool is_finished = shrink();
-  const CallScript shrunk = with_ending(trials.script(), kLink, kLag);
-  if (trials.has_failed() && (shrunk == trials.script() || trials.attempt_anyway(shrunk)))
+  std::vector<Plan> steps = trials.take_steps();
+  for (Plan& step : steps) step.script = with_ending(step.script, kLink, kLag);
+  if (trials.has_failed() && (with_ending(trials.script(), kLink, kLag) == trials.script() ||
+                              trials.confirm(steps.back())))
     return is_finished;
-  return trials.attempt_anyway(whole) && shrink();
+  // The smaller scripts only make the store slow. A run that passes ends early, so going back step
+  // by step costs little.
+  if (trials.has_failed()) steps.pop_back();
+  trials.drop_best();
+  return std::any_of(steps.rbegin(), steps.rend(),
+                     [&](const Plan& step) { return trials.confirm(step); }) &&
+         shrink();
 }
 
 }  // namespace causalcheck

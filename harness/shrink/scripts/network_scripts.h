@@ -12,8 +12,9 @@ namespace causalcheck {
 /// removes.
 void reduce_network_script(ScriptTrials& trials, std::uint32_t nodes);
 
-/// Returns what `shrink` does. Nodes get many virtual minutes to recover, which is too slow for
-/// candidates. So only the result gets them; if it then passes, `shrink` starts again with them.
+/// Returns what `shrink` does. Nodes and simulated stores get many virtual minutes to recover,
+/// which is too slow for candidates. So only the result gets them. If it then passes, `shrink`
+/// starts again with them, from the smallest earlier script that still fails.
 bool shrink_with_short_endings(ScriptTrials& trials, const std::function<bool()>& shrink);
 
 }  // namespace causalcheck

@@ -17,6 +17,7 @@ bool has_overlaps(const CallScript& script) {
 
 CallScript sublist(const CallScript& script, const std::function<bool(const ScriptEntry&)>& keeps) {
   CallScript kept;
+  kept.reserve(script.size());
   std::set<std::string> connected;
   std::set<std::string> reconnecting;
   for (const ScriptEntry& entry : script) {

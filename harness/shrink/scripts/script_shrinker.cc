@@ -13,6 +13,7 @@
 #include "harness/shrink/scripts/guesses.h"
 #include "harness/shrink/scripts/long_scripts.h"
 #include "harness/shrink/scripts/network_scripts.h"
+#include "harness/shrink/scripts/periods.h"
 #include "harness/shrink/scripts/phases.h"
 #include "harness/shrink/scripts/script_edits.h"
 #include "harness/shrink/scripts/simpler_invocations.h"
@@ -28,14 +29,13 @@ namespace {
 
 // Below this size deleting is cheaper than guessing again, and pairs are worth trying.
 constexpr std::size_t kSmallScript = 10;
-// Entries are made plainer one by one only up to this size.
-constexpr std::size_t kReadableScript = 40;
 constexpr std::uint32_t kRoundsOfAGuess = 2;
 constexpr std::uint32_t kRoundsWithReplicas = 6;
 constexpr std::uint32_t kRoundsOfTheWhole = 10;
 // A script with delays replaces one without if it fails so often in a row.
 constexpr std::uint32_t kSteadyRuns = 8;
 constexpr double kShareForSteadying = 0.2;
+constexpr double kShareForOtherFaults = 0.25;
 // The calls of a burst while it is shrunk, and the most that a saved one gets to fail every time.
 constexpr std::uint64_t kCallsOfATriedBurst = 4000;
 constexpr std::uint64_t kCallsOfASavedBurstMax = 32'000;
@@ -45,17 +45,17 @@ constexpr std::uint32_t kRunsToDropABurst = 20;
 class ScriptShrinker {
  public:
   ScriptShrinker(ScriptTrials& trials, std::vector<std::string> lagging, bool on_threads,
-                 std::chrono::nanoseconds time, TableOffer offer)
+                 TableOffer offer)
       : trials_(trials),
         lagging_(std::move(lagging)),
         on_threads_(on_threads),
-        time_(time),
         offer_(std::move(offer)) {}
 
   /// False if the budget ran out first.
   bool run(const FailedScript& failed, const Symptom& symptom) {
     if (offer_.network) return run_on_network(failed);
     if (calls_in_bursts(script()) > 0) return run_on_burst();
+    const bool has_lost_phases = trials_.has_failed();  // in the pass that names the cause
     drop_long_faults();
     const CallScript whole = script();
     guess();
@@ -77,13 +77,14 @@ class ScriptShrinker {
       if (script().size() > kReadableScript) find_short_in_folder();
     }
     const auto attempt = [this](const CallScript& one) { return trials_.attempt(one); };
-    if (keys_written_in(script()) > kKeysOfAShortRun && !has_overlaps(script())) {
+    if (keys_written_in(script()) > kKeysOfAShortRun && !has_overlaps(script()) &&
+        !has_lost_phases) {
       attempt(up_to_failure(script()));
       shrink_by_phases(script(), attempt);
     }
     shrink_long_script(script(), attempt);
     // A large race resists deletion. Its core may not, once delays have made it certain.
-    reduce(0.5);
+    if (has_overlaps(script()) || !trials_.is_steady()) reduce(0.5);
     if (script().size() > kSmallScript && !trials_.is_steady()) guess_with_delays();
     reduce();
     if (is_table_in_folder && move_cuts_between_calls()) reduce();
@@ -98,6 +99,13 @@ class ScriptShrinker {
 
  private:
   [[nodiscard]] const CallScript& script() const { return trials_.script(); }
+
+  /// Returns what tells whether less than that share of the budget has been used since this call.
+  [[nodiscard]] std::function<bool()> share_for_other_faults() const {
+    return [&budget = trials_.budget(), mark = trials_.budget().now()] {
+      return budget.used_since(mark) < kShareForOtherFaults;
+    };
+  }
 
   bool try_as_burst(const std::vector<CallScript>& races) {
     if (!on_threads_ || !offer_.can_burst()) return false;
@@ -144,7 +152,7 @@ class ScriptShrinker {
     drop_kinds_of_fault();
     trials_.stop_at(failed.is_small_enough);
     drop_options();
-    for (CallScript before; before != script() && !trials_.is_spent();) {
+    for (CallScript before; is_worth_another_pass(before, script()) && !trials_.is_spent();) {
       before = script();
       reduce_network_script(trials_, offer_.network->nodes);
       if (script().size() > 2 * kSmallScript) find_short_on_network();
@@ -198,13 +206,13 @@ class ScriptShrinker {
     const auto fault = std::find_if(whole.rbegin(), whole.rend(),
                                     [](const ScriptEntry& entry) { return !entry.faults.empty(); });
     if (fault == whole.rend()) return;
-    const std::chrono::nanoseconds until = trials_.elapsed() + time_ / 4;
+    const auto has_time = share_for_other_faults();
     for (const std::ptrdiff_t calls : {2, 16}) {
       const CallScript near = sublist(whole, [&](const ScriptEntry& entry) {
         return entry.is_involved || (&entry <= &*fault && &*fault - &entry <= calls);
       });
       if (trials_.attempt(near)) return;
-      for (std::uint32_t round = 0; round < kRounds && trials_.elapsed() < until; ++round) {
+      for (std::uint32_t round = 0; round < kRounds && has_time(); ++round) {
         if (trials_.attempt(varied_in_folder(near, round))) return;
       }
     }
@@ -212,9 +220,9 @@ class ScriptShrinker {
 
   void find_short_on_network() {
     constexpr std::uint32_t kRounds = 100;
-    const std::chrono::nanoseconds until = trials_.elapsed() + time_ / 4;
+    const auto has_time = share_for_other_faults();
     ShapeDraws draws(0);
-    for (std::uint32_t round = 0; round < kRounds && trials_.elapsed() < until; ++round) {
+    for (std::uint32_t round = 0; round < kRounds && has_time(); ++round) {
       Plan plan = trials_.base();
       std::set<const ScriptEntry*> dropped;
       for (std::size_t i = 0; i < settle_in(script()); ++i) {
@@ -272,21 +280,34 @@ class ScriptShrinker {
       const bool is_late = share && !trials_.is_before(*share) && script().size() > kSmallScript;
       return is_late || trials_.is_spent() ? 0 : script().size();
     };
-    for (CallScript before; size() > 0 && before != script();) {
+    const auto attempt = [&](const CallScript& one) { return size() > 0 && trials_.attempt(one); };
+    bool is_first = true;
+    for (CallScript before; size() > 0 && is_worth_another_pass(before, script());) {
       before = script();
       if (has_overlaps(script())) trials_.attempt(in_sequence(script()));
       trials_.attempt(up_to_failure(script()));
       if (size() > kSmallScript) drop_clients();
-      drop_stretches(size, [&](std::size_t first, std::size_t count) {
-        if (is_sliver_of_fill(script(), first, count)) return;
-        trials_.attempt(without(script(), first, count));
-      });
+      if (!std::exchange(is_first, false) && size() > kLongList)
+        shrink_long_script(script(), attempt);
+      if (size() > kLongList) drop_rare_calls(script(), attempt);
+      drop_stretches(
+          size,
+          [&](std::size_t first, std::size_t count) {
+            if (script().size() > kLongList && is_sliver_of_fill(script(), first, count)) return;
+            trials_.attempt(without(script(), first, count));
+          },
+          true);
       for (std::size_t place = size(); place-- > 0;) {
+        if (size() > kLongList && place < size() && !script()[place].is_involved &&
+            script()[place].faults.empty())
+          continue;
         while (place < size() && first_of(smaller_at(script(), place))) {
         }
       }
       if (size() > 0) first_of(without_transactions(script()));
       drop_long_fault();
+      if (!is_worth_another_pass(before, script()) && !has_overlaps(script()))
+        drop_periods(script(), attempt);
       if (before != script() || size() > kReadableScript) continue;
       // Local minima: calls on two keys may do on one, and a get may do for a put.
       while (first_of(with_merged_names(script()))) {
@@ -337,12 +358,14 @@ class ScriptShrinker {
 
   void simplify() {
     const std::size_t size_before = script().size();
-    for (std::size_t place = std::min(script().size(), kReadableScript); place-- > 0;) {
+    const std::size_t places = size_before > kLongList ? 0 : std::min(size_before, kReadableScript);
+    for (std::size_t place = places; place-- > 0;) {
       while (first_of(plainer_at(script(), place))) {
       }
     }
     while (script().size() <= kSmallScript && first_of(with_smaller_numbers(script(), offer_))) {
     }
+    if (script().size() > kReadableScript && !has_overlaps(script())) use_one_client();
     simplify_plan();
     shorten_values();
     if (script().size() != size_before) reduce();
@@ -351,6 +374,13 @@ class ScriptShrinker {
     if (!trials_.attempt(with_first_clients(script(), false))) {
       trials_.attempt(with_first_clients(script(), true));
     }
+  }
+
+  /// Only the calls of one client are folded when they are printed.
+  void use_one_client() {
+    CallScript alone = script();
+    for (ScriptEntry& entry : alone) entry.client = "A";
+    trials_.attempt(alone);
   }
 
   void shorten_values() {
@@ -397,7 +427,7 @@ class ScriptShrinker {
   }
 
   void make_frequent() {
-    const std::chrono::nanoseconds began = trials_.elapsed();
+    const ShrinkBudget::Mark began = trials_.budget().now();
     CallScript racing = script();
     for (ScriptEntry& entry : racing) {
       entry.is_involved = entry.is_involved || std::ranges::any_of(racing, [&](const auto& other) {
@@ -405,7 +435,7 @@ class ScriptShrinker {
                           });
     }
     for (const CallScript& form : delayed_scripts(racing, lagging_)) {
-      if (trials_.elapsed() - began > kShareForSteadying * time_) return;
+      if (trials_.budget().time_used_since(began) > kShareForSteadying) return;
       if (!trials_.attempt_steady(form, kSteadyRuns)) continue;
       // On a busy machine a short delay can fail that often by luck.
       trials_.measure();
@@ -416,7 +446,6 @@ class ScriptShrinker {
   ScriptTrials& trials_;
   const std::vector<std::string> lagging_;
   const bool on_threads_;
-  const std::chrono::nanoseconds time_;
   const TableOffer offer_;  // of a store with its whole API
 };
 
@@ -463,12 +492,12 @@ std::optional<ShrinkResult> shrink_script(const RunnerSource& runners, const Fai
   const std::optional<Violation>& wrong = failed.report[Guarantee::kModel].violation;
   if (cause != nullptr && wrong) *cause = trials.name_cause(failed.plan, failed.history, *wrong);
   const bool is_finished = shrink_with_short_endings(trials, [&] {
-    return ScriptShrinker(trials, lagging, on_threads, options.time, offer).run(failed, symptom);
+    return ScriptShrinker(trials, lagging, on_threads, offer).run(failed, symptom);
   });
   std::optional<ShrinkResult> result = trials.result();
   if (!result) return result;
   result->events_before = failed.report.counts.publishes + failed.report.counts.observes;
-  result->fixed_point = is_finished;
+  result->fixed_point = is_finished && result->plan.script.size() <= kLongList;
   return result;
 }
 

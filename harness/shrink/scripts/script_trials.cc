@@ -2,12 +2,16 @@
 
 #include <algorithm>
 #include <cmath>
+#include <nlohmann/json.hpp>
 #include <utility>
 
+#include "harness/formats/json/json_codec.h"
+#include "harness/run/run_record.h"
 #include "harness/shrink/scripts/phases.h"
 #include "harness/shrink/scripts/random_schedule.h"
 #include "harness/shrink/scripts/script_edits.h"
 #include "harness/workload/plan/plan_file.h"
+#include "harness/workload/plan/script_file.h"
 #include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
@@ -37,15 +41,30 @@ constexpr std::uint32_t kFailuresToMeasure = 6;
 constexpr std::uint32_t kRunsToMeasure = 300;
 constexpr std::chrono::seconds kTimeToMeasure{2};
 
-}  // namespace
-
-bool is_out_of_time(const ShrinkOptions& options, std::chrono::nanoseconds elapsed,
-                    std::uint64_t candidates) {
-  constexpr int kStretchMax = 10;
-  constexpr std::chrono::minutes kOvertimeMax{2};
-  if (candidates >= options.candidates_least) return elapsed >= options.time;
-  return elapsed >= std::min(kStretchMax * options.time, options.time + kOvertimeMax);
+/// Tells plans apart as plan_hash does, but without a tree of JSON for each plain call.
+std::size_t candidate_key(Plan& plan) {
+  CallScript script = std::exchange(plan.script, {});
+  std::string text = plan_hash(plan);
+  plan.script = std::move(script);
+  ScriptEntry plain{.verb = Verb::kInvoke};
+  for (ScriptEntry& entry : plan.script) {
+    Invocation call = std::exchange(entry.invocation, {});
+    plain.client = entry.client;
+    const bool is_plain = entry == plain;
+    entry.invocation = std::move(call);
+    if (!is_plain) {
+      text += dump_json(script_entry_to_json(entry));
+      continue;
+    }
+    text.append(entry.client).append(entry.invocation.method());
+    text += std::to_string(entry.invocation.handle);
+    entry.invocation.arguments.append_json(text);
+    entry.invocation.on.append_json(text);
+  }
+  return std::hash<std::string>()(text);
 }
+
+}  // namespace
 
 ScriptTrials::ScriptTrials(RunnerSource runners, const Plan& failing, bool on_threads,
                            const Symptom& symptom, const ShrinkOptions& options)
@@ -55,14 +74,13 @@ ScriptTrials::ScriptTrials(RunnerSource runners, const Plan& failing, bool on_th
       options_(options),
       calls_before_(size_of(failing.script).calls),
       base_(failing),
+      first_choices_(failing.choices),
       draws_(failing.seed) {
   base_.script.clear();
   base_.workload = {.filler_bytes = failing.workload.filler_bytes};
   base_.strategy = {};
   base_.tries = 0;
   if (!on_threads) base_.choices.emplace();
-  // A random schedule injects its faults early, and would miss one that came late in a long run.
-  if (failing.interrupts_calls) first_choices_ = failing.choices;
 }
 
 Plan ScriptTrials::plan_of(Plan base, const CallScript& script) const {
@@ -88,7 +106,7 @@ Plan ScriptTrials::plan_of(Plan base, const CallScript& script) const {
 
 std::uint32_t ScriptTrials::rounds_for(const Plan& plan, const CallScript& script) const {
   if (repeats_) return 1;
-  const bool races = has_overlaps(script);
+  const bool races = has_overlaps(plan.script);
   // Three times the expected number misses once in twenty.
   const auto by_rate = static_cast<std::uint32_t>(fails_ == 0 ? 1 : std::ceil(3 * tries_ / fails_));
   if (!on_threads_) {
@@ -109,17 +127,16 @@ std::uint32_t ScriptTrials::rounds_for(const Plan& plan, const CallScript& scrip
 }
 
 bool ScriptTrials::must_stop() const {
-  return has_no_runner_ || runs_ - runs_of_cause_ >= options_.runs_max ||
+  return has_no_runner_ || (runs_ - runs_of_cause_ >= options_.runs_max && !is_confirming_) ||
          (options_.stop != nullptr && options_.stop->load()) ||
          (best_ && is_small_enough_ && is_small_enough_(best_->history.history));
 }
 
-bool ScriptTrials::is_spent() const {
-  return must_stop() || is_out_of_time(options_, elapsed(), candidates_);
-}
+bool ScriptTrials::is_spent() const { return must_stop() || budget_.is_spent(); }
 
 std::optional<ScriptTrials::Trial> ScriptTrials::run_once(const Plan& plan, Guide* guide) {
-  const std::optional<TrialRunner> on = must_stop() ? std::nullopt : runners_();
+  if (must_stop()) return std::nullopt;
+  const std::optional<TrialRunner> on = runners_();
   if (!on) {
     has_no_runner_ = true;
     return std::nullopt;
@@ -128,9 +145,10 @@ std::optional<ScriptTrials::Trial> ScriptTrials::run_once(const Plan& plan, Guid
   Trial trial{*on, guide == nullptr ? on->runner.run(plan) : on->runner.run(plan, *guide)};
   on->watch.disarm();
   ++runs_;
+  budget_.count_run();
   has_no_runner_ = on->runner.abandoned();
   if (options_.progress) {
-    options_.progress({runs_, calls_before_, size_of(script_).calls, elapsed(),
+    options_.progress({runs_, calls_before_, size_of(script_).calls, budget_.elapsed(),
                        best_ ? &best_->plan : nullptr, true});
   }
   if (has_no_runner_) return std::nullopt;
@@ -143,7 +161,7 @@ std::optional<Cause> ScriptTrials::name_cause(const Plan& plan, const History& h
   bool is_cut_short = false;
   const auto try_plan = [&](const Plan& one,
                             const std::string& anomaly) -> std::optional<WrongRun> {
-    is_cut_short = is_cut_short || must_stop() || !is_before(kShareOfTheCause);
+    is_cut_short = is_cut_short || must_stop() || budget_.used() >= kShareOfTheCause;
     if (is_cut_short || !bounds.allow(one.script)) return std::nullopt;
     const std::optional<Trial> trial = run_once(one, nullptr);
     runs_of_cause_ = runs_;
@@ -178,7 +196,9 @@ bool ScriptTrials::fails(const Plan& plan, Guide* guide) {
       symptom_.is_other_bug(run.report, runner.bare_history()))
     return false;
   last_.plan = runner.explicit_plan(plan);
-  last_.history = runner.history_file(plan);
+  // A header has the plan as JSON, so only the result gets one.
+  last_.history =
+      is_of_api(plan.script) ? HistoryFile{.history = runner.history()} : runner.history_file(plan);
   last_.report = run.report;
   return true;
 }
@@ -205,14 +225,14 @@ std::optional<Replays> ScriptTrials::try_on_threads(const Plan& plan, std::uint3
 
 // The fault that a script needs mostly comes shortly before its end, and stays there when earlier
 // calls are deleted. So the last place that worked is tried first, and then each from the end.
-bool ScriptTrials::fails_by_late_fault(const Plan& plan, Clock::time_point began) {
+bool ScriptTrials::fails_by_late_fault(const Plan& plan, const ShrinkBudget::Mark& began) {
   RandomSchedule calm(draws_);
   calm.aim_at(UINT32_MAX, 0);
   if (fails(plan, &calm)) return true;
   for (std::uint32_t round = 0; round <= std::min(calm.sites(), kLateSites); ++round) {
     const std::uint32_t from_end = round == 0 ? late_site_ : round;
     if (from_end == 0 || from_end > calm.sites()) continue;
-    if (round > 0 && Clock::now() - began > kShareOfOneCandidate * options_.time) break;
+    if (round > 0 && budget_.used_since(began) > kShareOfOneCandidate) break;
     RandomSchedule schedule(draws_);
     schedule.aim_at(calm.sites() - from_end, calm.calls());
     if (!fails(plan, &schedule)) continue;
@@ -223,17 +243,18 @@ bool ScriptTrials::fails_by_late_fault(const Plan& plan, Clock::time_point began
 }
 
 std::optional<Replays> ScriptTrials::try_schedules(Plan plan, std::uint32_t rounds) {
-  const Clock::time_point began = Clock::now();
+  const ShrinkBudget::Mark began = budget_.now();
   if (fails(plan)) return Replays{1, 1};
+  // A random schedule injects its faults early, and would miss one that came late in a long run.
   if (const auto& known = best_ ? best_->plan.choices : first_choices_;
-      known && known != plan.choices) {
+      known && known != plan.choices && (best_ || plan.interrupts_calls)) {
     plan.choices = known;
     if (fails(plan)) return Replays{1, best_ ? static_cast<std::uint32_t>(tries_ / fails_) : 1};
   }
   plan.choices.reset();
   if (plan.interrupts_calls && fails_by_late_fault(plan, began)) return Replays{1, 1};
   for (std::uint32_t round = 2; round <= rounds && !must_stop(); ++round) {
-    if (round > 2 && Clock::now() - began > kShareOfOneCandidate * options_.time) break;
+    if (round > 2 && budget_.used_since(began) > kShareOfOneCandidate) break;
     RandomSchedule schedule(draws_);
     if (fails(plan, &schedule)) return Replays{1, round};
   }
@@ -242,13 +263,12 @@ std::optional<Replays> ScriptTrials::try_schedules(Plan plan, std::uint32_t roun
 
 bool ScriptTrials::attempt(const Plan& base, const CallScript& script, std::uint32_t least_rounds) {
   if (is_spent() || !symptom_.is_possible_in(script)) return false;
-  const Plan plan = plan_of(base, script);
-  const std::uint32_t rounds = std::max(least_rounds, rounds_for(plan, with_all_spans(script)));
-  std::uint32_t& given = rounds_given_[plan_hash(plan)];
+  Plan plan = plan_of(base, script);
+  const std::uint32_t rounds = std::max(least_rounds, rounds_for(plan, script));
+  std::uint32_t& given = rounds_given_[candidate_key(plan)];
   // A script is tried again only when its failure has turned out to be much rarer.
   if ((given > 0 && rounds < 2 * given) || !validate(plan)) return false;
   given = rounds;
-  ++candidates_;
   const std::optional<Replays> replays =
       on_threads_ ? try_on_threads(plan, rounds) : try_schedules(plan, rounds);
   if (!replays) return false;
@@ -260,7 +280,6 @@ bool ScriptTrials::attempt(const Plan& base, const CallScript& script, std::uint
 bool ScriptTrials::attempt_steady(const CallScript& script, std::uint32_t times) {
   const Plan plan = plan_of(base_, script);
   if (is_spent() || !symptom_.is_possible_in(script) || !validate(plan)) return false;
-  ++candidates_;
   for (std::uint32_t i = 0; i < times; ++i) {
     if (!fails(plan)) return false;
   }
@@ -277,6 +296,31 @@ bool ScriptTrials::attempt_anyway(const CallScript& script) {
     return true;
   }
   return false;
+}
+
+bool ScriptTrials::confirm(const Plan& plan) {
+  const std::uint32_t rounds = on_threads_ && !repeats_ ? kRaceRoundsLeast : 1;
+  std::uint32_t tries = 1;
+  is_confirming_ = true;
+  while (tries <= rounds && !fails(plan)) ++tries;
+  is_confirming_ = false;
+  if (tries > rounds) return false;
+  Plan base = plan;
+  base.script.clear();
+  if (!on_threads_) base.choices.emplace();
+  accept(base, plan.script, {1, tries});
+  budget_.note_gain();
+  return true;
+}
+
+void ScriptTrials::keep_steps() {
+  steps_ = {best_ ? best_->plan : plan_of(base_, script_)};
+  if (!best_ && !on_threads_ && first_choices_) steps_.front().choices = first_choices_;
+}
+
+std::vector<Plan> ScriptTrials::take_steps() {
+  if (best_ && best_->plan != steps_.back()) steps_.push_back(best_->plan);
+  return std::exchange(steps_, {});
 }
 
 bool ScriptTrials::attempt_rare(const CallScript& script, double share) {
@@ -302,6 +346,10 @@ void ScriptTrials::accept(const Plan& base, const CallScript& script, Replays re
   best_ = std::move(last_);
   best_->fails = on_threads_ ? replays.fails : 1;
   best_->tries = on_threads_ ? replays.tries : 1;
+  budget_.note_size(script_.size());
+  if (script_.size() <= kReadableScript) budget_.note_gain();
+  if (!steps_.empty() && 4 * script_.size() <= 3 * steps_.back().script.size())
+    steps_.push_back(best_->plan);
 }
 
 void ScriptTrials::measure() {
@@ -326,13 +374,13 @@ std::optional<ShrinkResult> ScriptTrials::result() const {
   shrunk->events = shrunk->report.counts.publishes + shrunk->report.counts.observes;
   // The measured rate flatters it: it was chosen for having failed.
   const std::uint32_t tries = 2 * Replays{shrunk->fails, shrunk->tries}.enough_tries();
-  if (tries <= kReplaysOnThreads) return shrunk;
-  // A race can be several times rarer in a new process, so quick runs get a wider margin.
-  const double affordable = static_cast<double>(runs_) * (kTimeOfAReplay / elapsed());
-  const auto wider = static_cast<std::uint32_t>(std::clamp<double>(affordable, tries, 4.0 * tries));
-  shrunk->plan.tries = std::min(wider, kPlanTriesMax);
-  shrunk->history.header.plan_hash = plan_hash(shrunk->plan);
-  shrunk->history.header.config = plan_to_config(shrunk->plan);
+  if (tries > kReplaysOnThreads) {
+    // A race can be several times rarer in a new process, so quick runs get a wider margin.
+    const double affordable = static_cast<double>(runs_) * (kTimeOfAReplay / budget_.elapsed());
+    const double wider = std::clamp<double>(affordable, tries, 4.0 * tries);
+    shrunk->plan.tries = std::min(static_cast<std::uint32_t>(wider), kPlanTriesMax);
+  }
+  shrunk->history.header = header_of_run(shrunk->plan);
   return shrunk;
 }
 

@@ -6,8 +6,10 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "harness/run/run_again.h"
+#include "harness/shrink/budget.h"
 #include "harness/shrink/causes/cause_pass.h"
 #include "harness/shrink/scripts/symptom.h"
 #include "harness/shrink/shrink.h"
@@ -15,9 +17,8 @@
 
 namespace causalcheck {
 
-/// Whether shrinking has to end, given that ShrinkOptions::candidates_least stretches its time.
-[[nodiscard]] bool is_out_of_time(const ShrinkOptions& options, std::chrono::nanoseconds elapsed,
-                                  std::uint64_t candidates);
+/// Entries are made plainer one by one only up to this size. Then each such step is a gain.
+inline constexpr std::size_t kReadableScript = 40;
 
 /// What a candidate runs on.
 struct TrialRunner {
@@ -51,11 +52,17 @@ class ScriptTrials {
   bool attempt_steady(const CallScript& script, std::uint32_t times);
   /// Accepts `script` if it fails in one of a few runs, even if the time is used.
   bool attempt_anyway(const CallScript& script);
+  /// The same of a whole plan with its choices, even if the runs are used. That counts as a gain.
+  bool confirm(const Plan& plan);
   /// Accepts `script` if it fails at all in many runs, before `share` of the time is used.
   bool attempt_rare(const CallScript& script, double share);
   /// The cause of `wrong`, which `history` of `plan` has shown. Its runs may take half of the
-  /// time. None if that runs out. A plainer script that shows the cause is accepted.
+  /// budget. None if that runs out. A plainer script that shows the cause is accepted.
   std::optional<Cause> name_cause(const Plan& plan, const History& history, const Violation& wrong);
+  /// Gives up the best script, unless no run can be made to find another.
+  void drop_best() {
+    if (!must_stop()) best_.reset();
+  }
   /// Runs the best script until its failure rate is roughly known.
   void measure();
 
@@ -66,9 +73,13 @@ class ScriptTrials {
   [[nodiscard]] bool has_failed() const { return best_.has_value(); }
   [[nodiscard]] bool is_steady() const { return fails_ >= kSteadyShare * tries_; }
   [[nodiscard]] bool is_spent() const;
-  /// Whether less than `share` of the time is used.
-  [[nodiscard]] bool is_before(double share) const { return elapsed() < share * options_.time; }
-  [[nodiscard]] std::chrono::nanoseconds elapsed() const { return Clock::now() - began_; }
+  [[nodiscard]] const ShrinkBudget& budget() const { return budget_; }
+  /// Whether less than `share` of the time is used. That is for races, whose delays take real time.
+  [[nodiscard]] bool is_before(double share) const { return budget_.time_used() < share; }
+  /// Keeps the current plan, and from now on each one that is a quarter shorter than the last.
+  void keep_steps();
+  /// Those plans, which end with the best one. No more are kept.
+  [[nodiscard]] std::vector<Plan> take_steps();
   /// None if no candidate failed.
   [[nodiscard]] std::optional<ShrinkResult> result() const;
   /// Replicas lag by chance, so that even calls in sequence need the rounds of a race.
@@ -96,7 +107,7 @@ class ScriptTrials {
   /// Runs `plan` once. If it fails, its evidence is in `last_`.
   bool fails(const Plan& plan, Guide* guide = nullptr);
   std::optional<Replays> try_on_threads(const Plan& plan, std::uint32_t rounds);
-  bool fails_by_late_fault(const Plan& plan, Clock::time_point began);
+  bool fails_by_late_fault(const Plan& plan, const ShrinkBudget::Mark& began);
   std::optional<Replays> try_schedules(Plan plan, std::uint32_t rounds);
   void accept(const Plan& base, const CallScript& script, Replays replays);
 
@@ -104,11 +115,11 @@ class ScriptTrials {
   const bool on_threads_;
   const Symptom& symptom_;
   const ShrinkOptions& options_;
-  const Clock::time_point began_ = Clock::now();
+  ShrinkBudget budget_{options_};
   const std::uint64_t calls_before_;
   Plan base_;  // without a script
   CallScript script_{};
-  std::optional<std::vector<std::uint32_t>> first_choices_{};  // tried until there is a `best_`
+  std::optional<std::vector<std::uint32_t>> first_choices_;  // of the failing plan
   std::uint32_t late_site_ = 0;  // of the last aimed fault that worked, counted from the end
   Choices draws_;
   std::optional<ShrinkResult> best_{};
@@ -116,14 +127,15 @@ class ScriptTrials {
   // Of the last few accepted scripts, the older ones with less weight.
   double fails_ = 0;
   double tries_ = 0;
-  std::map<std::string, std::uint32_t> rounds_given_{};  // by the hash of the plan
-  std::uint64_t candidates_ = 0;
+  std::map<std::size_t, std::uint32_t> rounds_given_{};  // by a hash of the plan
+  std::vector<Plan> steps_{};
   std::uint64_t runs_ = 0;
   std::uint64_t runs_of_cause_ = 0;  // of those; they do not count against ShrinkOptions::runs_max
   std::function<bool(const History&)> is_small_enough_{};
   bool may_lag_ = false;
   bool repeats_ = false;
   bool has_no_runner_ = false;
+  bool is_confirming_ = false;
 };
 
 }  // namespace causalcheck

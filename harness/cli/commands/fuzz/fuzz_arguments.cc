@@ -11,6 +11,7 @@
 #include "harness/cli/output.h"
 #include "harness/faults/disk_faults.h"
 #include "harness/run/fresh_name.h"
+#include "harness/shrink/budget.h"
 #include "harness/support/files/files.h"
 #include "harness/support/text/words.h"
 
@@ -104,8 +105,7 @@ std::optional<Refusal> take_shrinking(const FuzzArguments& a, CampaignOptions& o
     if (!time) return Refusal::because("--shrink-time: " + time.error().text);
     shrink.time = *time;
   } else {
-    constexpr std::uint32_t kCandidatesLeast = 100;
-    shrink.candidates_least = kCandidatesLeast;
+    follow_gains(shrink);
   }
   if (!a.shrink_runs.empty()) {
     const Attempt<std::uint64_t> runs = parse_number(a.shrink_runs, "--shrink-runs");

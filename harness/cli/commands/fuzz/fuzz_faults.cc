@@ -92,8 +92,7 @@ void use_real_time_budgets(const FuzzArguments& a, CampaignOptions& options) {
     options.time = std::min<std::chrono::nanoseconds>(std::chrono::seconds(30), *options.max_time);
   }
   if (a.shrink_time.empty() && options.shrink) {
-    options.shrink->time = std::chrono::seconds(90);
-    options.shrink->candidates_least = 0;
+    options.shrink = {.runs_max = options.shrink->runs_max, .time = std::chrono::seconds(90)};
   }
 }
 
@@ -131,8 +130,9 @@ Attempt<void> use_faults(const FuzzArguments& a, Backend& backend, CampaignOptio
   }
   if (!options.plan.long_faults.in_sequence) return {};
   if (a.shrink_time.empty() && options.shrink) {
-    options.shrink->time = std::chrono::minutes(1);
-    options.shrink->candidates_least = 6;
+    options.shrink = {.runs_max = options.shrink->runs_max,
+                      .time = std::chrono::minutes(1),
+                      .candidates_least = 8};
   }
   if (!a.events_given) options.plan.events = events_of_sequence(*long_faults);
   return {};
