@@ -31,6 +31,13 @@ if(NOT PROJECT_IS_TOP_LEVEL AND NOT CAUSALCHECK_ADAPTERS AND NOT CAUSALCHECK_INS
   set_property(DIRECTORY PROPERTY EXCLUDE_FROM_ALL ON)
 endif()
 
+# A project that names no optimisation for its tests still wants quick runs. With -O0 it gets the quickest build.
+string(TOUPPER "${CMAKE_BUILD_TYPE}" build_type)
+if(NOT PROJECT_IS_TOP_LEVEL AND NOT " ${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${build_type}}" MATCHES " -O")
+  add_compile_options(-O2)
+  set(CAUSALCHECK_QUICK_BUILD ON)
+endif()
+
 if(POLICY CMP0167)
   cmake_policy(SET CMP0167 NEW)  # find Boost by its own CMake package
 endif()

@@ -85,6 +85,30 @@ function(causalcheck_install target)
   endif()
 endfunction()
 
+# Applies SealLibrary.cmake to a library that runs spend their time in, as other projects get it. Our own programs
+# have CAUSALCHECK_RUN_CODE_FIRST, which costs nothing after an edit. Link-time optimisation has no objects to seal.
+function(_causalcheck_seal target)
+  string(TOUPPER "${CMAKE_BUILD_TYPE}" type)
+  get_target_property(options ${target} COMPILE_OPTIONS)
+  get_target_property(has_lto ${target} INTERPROCEDURAL_OPTIMIZATION)
+  if(NOT target MATCHES "^causalcheck_(checker|harness|adapter_exec|folder|testing)$" OR NOT LINUX OR has_lto OR
+     CMAKE_INTERPROCEDURAL_OPTIMIZATION_${type} OR "${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${type}} ${options}" MATCHES -flto)
+    return()
+  endif()
+  find_program(CAUSALCHECK_GNU_LINKER NAMES ld.bfd ld)
+  set(script -DAR=${CMAKE_AR} -DNM=${CMAKE_NM} -DOBJCOPY=${CMAKE_OBJCOPY} -DLINKER=${CAUSALCHECK_GNU_LINKER}
+             -P ${PROJECT_SOURCE_DIR}/cmake/SealLibrary.cmake)
+  if(NOT PROJECT_IS_TOP_LEVEL)
+    add_custom_command(TARGET ${target} POST_BUILD COMMAND ${CMAKE_COMMAND} -DARCHIVE=$<TARGET_FILE:${target}> ${script} VERBATIM)
+  elseif(CAUSALCHECK_INSTALL)
+    install(CODE "
+      cmake_path(APPEND CMAKE_INSTALL_PREFIX [[${CMAKE_INSTALL_LIBDIR}]] $<TARGET_FILE_NAME:${target}> OUTPUT_VARIABLE archive)
+      file(REAL_PATH \"\$ENV{DESTDIR}\${archive}\" archive)
+      set(script [[${script}]])
+      execute_process(COMMAND [[${CMAKE_COMMAND}]] \"-DARCHIVE=\${archive}\" \${script} COMMAND_ERROR_IS_FATAL ANY)")
+  endif()
+endfunction()
+
 # causalcheck_add_library(NAME <name> SOURCES <file>... [DEPS <target>...] [PRIVATE_DEPS <target>...]
 #                         [FOR_TESTS])
 #
@@ -103,10 +127,14 @@ function(causalcheck_add_library)
   _causalcheck_share_headers(causalcheck_${ARG_NAME})
   _causalcheck_name_files(${ARG_SOURCES})
   _causalcheck_group_sources(causalcheck_${ARG_NAME} ${ARG_SOURCES})
-  if(ARG_FOR_TESTS OR NOT CAUSALCHECK_INSTALL)
+  if(ARG_FOR_TESTS)
     return()
   endif()
   causalcheck_install(causalcheck_${ARG_NAME} EXPORT causalcheckTargets)
+  _causalcheck_seal(causalcheck_${ARG_NAME})
+  if(NOT CAUSALCHECK_INSTALL)
+    return()
+  endif()
   foreach(file IN LISTS ARG_SOURCES)
     cmake_path(ABSOLUTE_PATH file BASE_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} NORMALIZE)
     cmake_path(RELATIVE_PATH file BASE_DIRECTORY ${PROJECT_SOURCE_DIR})

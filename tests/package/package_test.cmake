@@ -18,6 +18,13 @@ if(unlisted OR listed)
   message(FATAL_ERROR "Installed but not listed: ${unlisted}\nListed but not installed: ${listed}")
 endif()
 
+# A test's own copy of an inline function cannot replace that of the code of runs.
+file(GLOB_RECURSE libraries ${WORK}/prefix/libcausalcheck_checker.a ${WORK}/prefix/libcausalcheck_harness.a)
+must(nm --defined-only ${libraries})
+if(output MATCHES " W _Z[^\n]*" OR NOT output MATCHES " t _ZNSt")
+  message(FATAL_ERROR "The installed libraries share their inline functions: ${CMAKE_MATCH_0}")
+endif()
+
 must_build(${SOURCE}/outside ${WORK}/build)
 must(${WORK}/build/outside)
 must(${program} backends)

@@ -150,6 +150,11 @@ std::vector<CallScript> plainer_at(const CallScript& script, std::size_t place) 
   }
   variants.add().draws.clear();
   variants.add().delays = {};
+  if (entry.hold) {
+    variants.add().hold->stops_clock = false;
+    variants.add().hold->repeats = ScriptHold::Repeats::kNo;
+    if (overlaps == 0 && entry.faults.empty()) variants.add().hold.reset();
+  }
   variants.add().reconnects = false;
   variants.add().is_unanswered = false;
   variants.add().sent = 0;

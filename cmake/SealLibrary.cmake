@@ -1,0 +1,48 @@
+# cmake -DARCHIVE=<static library> -DAR=... -DNM=... -DOBJCOPY=... -DLINKER=... -P SealLibrary.cmake
+#
+# Makes the inline functions of each object local to it. A linker keeps the first copy of such a function that it sees,
+# and that of a test which is compiled without optimisation would halve the speed of every run. Static variables stay
+# shared. A library that the tools cannot handle stays as it is.
+
+cmake_minimum_required(VERSION 3.25)
+set(work ${ARCHIVE}.seal)
+file(REMOVE_RECURSE ${work})
+file(MAKE_DIRECTORY ${work})
+
+macro(tool)
+  execute_process(COMMAND ${ARGN} WORKING_DIRECTORY ${work} RESULT_VARIABLE status OUTPUT_VARIABLE output
+                  ERROR_VARIABLE problem)
+  if(NOT status EQUAL 0)
+    message(WARNING "A test has to be compiled with -O2 to run ${ARCHIVE} at full speed: ${ARGV0}: ${status}\n${problem}")
+    file(REMOVE_RECURSE ${work})
+    return()
+  endif()
+endmacro()
+
+# Adds an `option` of objcopy to `options`, for the symbols of a `type` that nm has listed in `output`.
+function(name_symbols option type)
+  string(REGEX MATCHALL " ${type} _Z[^\n]+\n" names "${output}")
+  list(JOIN names "" names)
+  string(REPLACE " ${type} " "" names "${names}")
+  file(WRITE ${work}/${type}.txt "${names}")
+  if(names)
+    list(APPEND options ${option}=${type}.txt)
+  endif()
+  return(PROPAGATE options)
+endfunction()
+
+tool(${AR} x ${ARCHIVE})
+tool(${AR} t ${ARCHIVE})
+string(REGEX MATCHALL "[^\n]+" objects "${output}")
+foreach(object IN LISTS objects)
+  # The linker would still drop a local function together with its section group.
+  tool(${LINKER} -r --force-group-allocation -o whole ${object})
+  tool(${NM} --defined-only whole)
+  set(options "")
+  name_symbols(--localize-symbols W)
+  name_symbols(--weaken-symbols u)  # outside a group, two unique symbols would clash
+  tool(${OBJCOPY} ${options} whole ${object})
+endforeach()
+tool(${AR} qcsD sealed ${objects})
+file(RENAME ${work}/sealed ${ARCHIVE})
+file(REMOVE_RECURSE ${work})
