@@ -86,6 +86,10 @@ class Network(ClusterTest):
         said = self.sh(f"causalcheck fuzz {self.toy()} --faults crash,pause --seed 1 --runs 2 {QUICK}")
         self.assertRegex(said, r"long faults +[6-9], ")
         self.assertRegex(said, r"limit +no partitions, since")
+        self.assertNotIn("this machine forbids", said)
+        by_default = f"causalcheck fuzz {self.toy()} --seed 1 --runs 2 {QUICK} --strict --junit junit.xml"
+        self.assertRegex(self.sh(by_default, 2), "--untested .*the-fault-partition")
+        self.assertRegex(self.read("junit.xml"), "the fault partition.*this machine forbids it")
 
     def test_nothing_is_left_after_kill_9(self) -> None:
         def processes() -> list[str]:

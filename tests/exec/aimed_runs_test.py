@@ -81,6 +81,19 @@ class Aims(AimedRunsTest):
         for seed, budget in enumerate((f"{NO_TIME} --max-time 1h", "--runs 2")):
             self.fuzz(store, f"{budget} --faults heavy --strict", seed=seed)
 
+    def test_a_default_budget_goes_on_until_each_write_has_met_each_fault(self) -> None:
+        store = self.matrix("none", "delete putIf putIfAbsent append putMany deleteMany take")
+        def unmet(budget: str) -> str:
+            return str([line["text"] for line in self.fuzz(store, f"{budget} --faults drop-answer --events 4")["not_tested"] if line["id"] == "never-met"])
+        writes = "put|delete|append|take"
+        self.assertRegex(unmet("--runs 2"), writes)
+        self.assertNotRegex(unmet(f"{NO_TIME} --max-time 1h"), writes)
+
+    def test_keys_are_nested_paths(self) -> None:
+        for depth, code in (9, 0), (2, 1):
+            self.fuzz(self.table(f"keys: () => [...map.keys()].filter((k) => k.split('/').length <= {depth}).sort(), "
+                                 "contract: {evicts: false, keys: ['plain', 'paths']}"), "--runs 40", code)
+
     def test_a_time_that_ends_too_early_says_what_it_needs(self) -> None:
         for store, flags in ((self.matrix("none", OTHERS), "--topics 4"), (self.table(), "--faults heavy")):
             self.assertRegex(self.fuzz(store, f"{NO_TIME} {flags}", 2)["why"], r"needs about \d+ s more, so use --time \d+s")

@@ -12,6 +12,30 @@ from typing import Any
 from tests.folder.folder_tests import IS_LONG, FolderTest, built
 from tests.program import SOURCE
 
+# A log that stops writing after an error. With `early`, readers see a value before it is written.
+LOG = """
+import json, os, sys
+from causalcheck.api import serve
+def make(env):
+    with open(f"{env.folder}/log", "a+") as log:
+        log.seek(0)
+        lines = [line for line in log if line.endswith("\\n")]
+        log.truncate(sum(map(len, lines)))
+    file, rows, errors = os.open(log.name, os.O_WRONLY | os.O_APPEND), dict(map(json.loads, lines)), []
+    def put(key, value):
+        if errors: raise errors[0]
+        if "early" in sys.argv: rows[key] = value
+        line = json.dumps([key, value]).encode() + b"\\n"
+        try:
+            if os.write(file, line) < len(line): raise OSError("short write")
+        except OSError as error:
+            errors.append(error)
+            raise
+        rows[key] = value
+    return {"put": put, "get": rows.get, "close": lambda: os.close(file), "contract": {"keys": ["plain"]}}
+serve(make, folder=True)
+"""
+
 
 def engine(bug: str = "") -> str:
     return f"ENGINE_BUG={bug} CAUSALCHECK_THREADS=plain {built('EXAMPLE_ENGINE')}"
@@ -31,6 +55,13 @@ class DiskTest(FolderTest):
 
 
 class IoErrors(DiskTest):
+    def test_a_linearizable_store_keeps_a_value_that_it_has_shown(self) -> None:
+        self.write("log.py", LOG)
+        log, flags = f"{sys.executable} -S log.py", "--faults io-error --seed 1 --events 30 --jobs 1"
+        self.campaign(log, f"{flags} --runs 4 --claim linearizable", 0)
+        self.campaign(f"{log} early", f"{flags} --runs 100 --claim linearizable", 1)
+        self.assertIn("reads of data that is not yet durable", str(self.campaign(f"{log} early", f"{flags} --runs 4", 0)["not_tested"]))
+
     def test_a_short_write_is_named_shrunk_and_replayed(self) -> None:
         flags = "--faults io-error --runs 400 --events 40"
         self.campaign(engine("half-record"), f"{flags} --seed 1 --out ''", 1)

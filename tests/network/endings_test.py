@@ -40,6 +40,10 @@ class Endings(ProgramTest):
         self.assertRegex(said, r"(?s)no-lost-writes breaks.*wait\(\d+ ms\), for as long as replicas may lag.*delete\(")
         self.assertIn("byte for byte", self.sh("causalcheck replay causalcheck-out/*/shrunk", 1))
 
+    def test_a_node_is_away_for_minutes_while_its_keys_change(self):
+        self.fuzz("eventual drops-tombstones after-minutes", 1, f"--faults partition {FIND_ONLY}")
+        self.assertIn("convergence breaks", self.fuzz("eventual gives-up after-minutes", 1, f"--faults partition {FIND_ONLY}"))
+
     def test_a_store_that_counts_ticks_gets_minutes(self):
         self.fuzz("eventual repairs-slowly", 0, "--faults loss,partition", runs=15)
 

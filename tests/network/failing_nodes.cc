@@ -132,6 +132,8 @@ CAUSALCHECK_STORE(Nodes, AreInAFolder, {.folder = true}) {
   return writes_in_order([] { throw std::logic_error("a gap"); }, "reliable");
 }
 
+namespace {
+
 struct Vote {
   int term = 0;
   bool granted = false;
@@ -144,6 +146,8 @@ struct Ballot {
   std::string unnamed;
 };
 CAUSALCHECK_FIELDS(Ballot, votes);
+
+}  // namespace
 
 TEST(MessageText, NamesTheFieldsThatAreListed) {
   EXPECT_EQ(message_text(std::pair(1, Ballot{{{4, true}}, "x"})),

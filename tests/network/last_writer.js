@@ -18,8 +18,8 @@ function replica(node, is) {
   node.every(is('repairs-slowly') ? 20 : 200, () => {
     ++ticks;
     delete kept.undo;
-    if (is('drops-tombstones')) rows.forEach((row, key) => node.monotonic() > row.deletedAt + 5000 && rows.delete(key));
-    if (is('repairs-slowly') ? ticks % 3000 !== 0 : is('gives-up') && ticks >= wroteAt + 60) return;
+    if (is('drops-tombstones')) rows.forEach((row, key) => node.monotonic() > row.deletedAt + (is('after-minutes') ? 150_000 : 5000) && rows.delete(key));
+    if (is('repairs-slowly') ? ticks % 3000 !== 0 : is('gives-up') && ticks >= wroteAt + (is('after-minutes') ? 750 : 60)) return;
     spread([...rows].filter(([, row]) => !row.isSkipped));
   });
   if (is('sweeps')) node.every(900_000, () => is('sweeps-all') && rows.clear());

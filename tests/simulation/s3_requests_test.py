@@ -11,6 +11,7 @@ import re
 import sys
 from typing import Any
 
+from tests.program import SOURCE
 from tests.simulation.simulation_case import SimulationCase
 
 # Each reads scripts, and prints the responses. A script has the options of a new SimulatedS3 and its requests.
@@ -30,6 +31,26 @@ def responses(options, requests):
     found = [s3.respond(method, url, headers, body.encode()) for method, url, headers, body in requests]
     return [[one.status, one.headers, one.body.decode()] for one in found]
 print(json.dumps([responses(*script) for script in json.load(open("scripts.json"))]))
+"""
+FETCH = """
+const {deepEqual, equal} = require('node:assert/strict');
+const {plainRequest, wholeResponse} = require('%s/libraries/node/simulation-fetch');
+const USES = {text: (r) => r.text(), json: (r) => r.json(), arrayBuffer: (r) => r.arrayBuffer(), blob: async (r) => (await r.blob()).size,
+  clone: (r) => r.clone().text(), stream: async (r) => (await r.body.getReader().read()).value.length,
+  facts: (r) => [r.ok, r.status, r.statusText, r.bodyUsed, [...r.headers], r instanceof Response]};
+const outcome = async (use, response) => { try { return await use(response); } catch (error) { return error.name; } };
+(async () => {
+  const body = Buffer.from('["\\u00e9"]'), init = {status: 200, headers: {etag: '"1"'}};
+  for (const first of Object.values(USES)) for (const second of Object.values(USES)) {
+    const both = async (response) => [await outcome(first, response), await outcome(second, response)];
+    deepEqual(await both(wholeResponse({...init, body})), await both(new Response(body, init)), `${first}, ${second}`);
+  }
+  for (const given of [undefined, {method: 'PUT', body: 'x'}, {method: 'PUT', body, headers: [['If-Match', ' a ']]}]) {
+    const url = 'http://s3.test/b/a b/../c', {method, url: href, headers, body: sent = ''} = plainRequest(url, given), real = new Request(url, given);
+    deepEqual([method, href, headers, String(sent)], [real.method, real.url, Object.fromEntries(real.headers), await real.text()]);
+  }
+  for (const given of [{body: 'x'}, {method: 'PUT', body: new Blob([])}, {method: 'put'}]) equal(plainRequest('http://s3.test/', given), undefined);
+})();
 """
 AIOBOTOCORE = """
 from aiobotocore.config import AioConfig
@@ -252,6 +273,11 @@ class S3Requests(SimulationCase):
             complete([(1, "other")], "404.*NoSuchUpload", second),
             ("GET", "?uploads", {}, "", "200(?!.*<Upload>)"),
         ]))
+
+    def test_fetch_without_streams_behaves_as_with_them(self) -> None:
+        self.install_node_library()
+        self.write("same.js", FETCH % SOURCE)
+        self.sh("node same.js")
 
     def test_any_endpoint(self) -> None:
         def uses(bucket: str, *keys: str) -> list[Step]:
