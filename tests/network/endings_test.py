@@ -4,6 +4,8 @@ import shutil
 
 from tests.program import FIND_ONLY, SOURCE, UNTIMED, ProgramTest
 
+STAYS_BEHIND = "convergence breaks|the replicas had time to converge"  # the second if a node has missed a delete
+
 
 class Endings(ProgramTest):
     def setUp(self):
@@ -33,7 +35,7 @@ class Endings(ProgramTest):
                             f"--seed {seed} --runs 1 --faults crash {FIND_ONLY}", code)
 
     def test_a_fault_outlasts_the_retries(self):
-        self.assertIn("convergence breaks", self.fuzz("eventual gives-up", 1, f"--faults partition {FIND_ONLY}"))
+        self.assertRegex(self.fuzz("eventual gives-up", 1, f"--faults partition {FIND_ONLY}"), STAYS_BEHIND)
 
     def test_a_deleted_value_must_not_come_back(self):
         said = self.fuzz("eventual drops-tombstones", 1, f"--faults partition {UNTIMED}")
@@ -42,7 +44,7 @@ class Endings(ProgramTest):
 
     def test_a_node_is_away_for_minutes_while_its_keys_change(self):
         self.fuzz("eventual drops-tombstones after-minutes", 1, f"--faults partition {FIND_ONLY}")
-        self.assertIn("convergence breaks", self.fuzz("eventual gives-up after-minutes", 1, f"--faults partition {FIND_ONLY}"))
+        self.assertRegex(self.fuzz("eventual gives-up after-minutes", 1, f"--faults partition {FIND_ONLY}"), STAYS_BEHIND)
 
     def test_a_store_that_counts_ticks_gets_minutes(self):
         self.fuzz("eventual repairs-slowly", 0, "--faults loss,partition", runs=15)

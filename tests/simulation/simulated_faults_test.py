@@ -31,8 +31,8 @@ class Python(SimulationCase):
         self.assertGreater(result["long_faults"]["leader_changes"], 0)
 
     def test_a_torn_write_shows_only_when_its_client_dies(self):
-        # No pause outlasts this lease.
-        self.holds(f"BUG=torn LEASE_MS=100000 {self.LEASES}", f"{SHORT} --runs 10 --faults pause,duplicate --call-timeout 300s")
+        # Only the pauses of small programs outlast this lease.
+        self.holds(f"BUG=torn LEASE_MS=100000 {self.LEASES}", f"{SHORT} --runs 10 --faults pause,duplicate --call-timeout 300s --small-first no")
         _, steps = self.shrinks(f"BUG=torn {self.LEASES}", "--faults restart-client", 3)
         self.assertIn("not sent: the client dies", steps)
 
