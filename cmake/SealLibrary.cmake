@@ -19,17 +19,15 @@ macro(tool)
   endif()
 endmacro()
 
-# Adds an `option` of objcopy to `options`, for the symbols of a `type` that nm has listed in `output`.
-function(name_symbols option type)
-  string(REGEX MATCHALL " ${type} _Z[^\n]+\n" names "${output}")
-  list(JOIN names "" names)
-  string(REPLACE " ${type} " "" names "${names}")
-  file(WRITE ${work}/${type}.txt "${names}")
-  if(names)
-    list(APPEND options ${option}=${type}.txt)
+# Adds an `option` of objcopy to `options`, for the symbols of a `class` and `type` in nm's list. CMake's own patterns
+# would need minutes.
+macro(name_symbols option class type)
+  tool(sed -n "/^_Z/s/ *|[^|]*| *${class} *| *${type}.*//p" symbols.txt)
+  file(WRITE ${work}/${class}.txt "${output}")
+  if(output)
+    list(APPEND options ${option}=${class}.txt)
   endif()
-  return(PROPAGATE options)
-endfunction()
+endmacro()
 
 tool(${AR} x ${ARCHIVE})
 tool(${AR} t ${ARCHIVE})
@@ -37,10 +35,11 @@ string(REGEX MATCHALL "[^\n]+" objects "${output}")
 foreach(object IN LISTS objects)
   # The linker would still drop a local function together with its section group.
   tool(${LINKER} -r --force-group-allocation -o whole ${object})
-  tool(${NM} --defined-only whole)
+  tool(${NM} --defined-only --format=sysv whole)
+  file(WRITE ${work}/symbols.txt "${output}")
   set(options "")
-  name_symbols(--localize-symbols W)
-  name_symbols(--weaken-symbols u)  # outside a group, two unique symbols would clash
+  name_symbols(--localize-symbols W FUNC)  # thread-local variables have this class too
+  name_symbols(--weaken-symbols u "")  # outside a group, two unique symbols would clash
   tool(${OBJCOPY} ${options} whole ${object})
 endforeach()
 tool(${AR} qcsD sealed ${objects})

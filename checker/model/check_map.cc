@@ -13,6 +13,7 @@
 
 #include "checker/model/busy_register.h"
 #include "checker/model/call_clusters.h"
+#include "checker/model/call_errors.h"
 #include "checker/model/linearize.h"
 #include "checker/model/map_ranges.h"
 #include "checker/model/models.h"

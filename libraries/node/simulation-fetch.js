@@ -72,7 +72,7 @@ class WholeResponse {
   #asReal() {
     if (this.#real) return this.#real;
     const {body, status} = this.#response;
-    this.#real = new (Reflect.get(globalThis, 'Response'))(body.length === 0 ? null : body, {status, headers: this.headers});
+    this.#real = new (Reflect.get(globalThis, 'Response'))(body.length === 0 ? null : new Uint8Array(body), {status, headers: this.headers});
     if (this.#isUsed) this.#real.arrayBuffer();
     return this.#real;
   }

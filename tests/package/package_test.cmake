@@ -20,9 +20,9 @@ endif()
 
 # A test's own copy of an inline function cannot replace that of the code of runs.
 file(GLOB_RECURSE libraries ${WORK}/prefix/libcausalcheck_checker.a ${WORK}/prefix/libcausalcheck_harness.a)
-must(nm --defined-only ${libraries})
-if(output MATCHES " W _Z[^\n]*" OR NOT output MATCHES " t _ZNSt")
-  message(FATAL_ERROR "The installed libraries share their inline functions: ${CMAKE_MATCH_0}")
+must(nm --defined-only --format=sysv ${libraries} COMMAND grep -E "^_Z.*[|] +W +[|] +FUNC|^_ZNSt.*[|] +t +[|]" COMMAND cut -d| -f3 COMMAND sort -u)
+if(NOT output MATCHES "^ +t +\n$")
+  message(FATAL_ERROR "The inline functions of the installed libraries are not all local. They have the classes: ${output}")
 endif()
 
 must_build(${SOURCE}/outside ${WORK}/build)
