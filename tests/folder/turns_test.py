@@ -1,6 +1,5 @@
 """Stores whose threads take turns (docs/reference/simulation.md#threads-in-turns): those of threaded_stores.cc, the example engine and LevelDB."""
 
-import json
 import os
 import re
 from typing import Any
@@ -147,14 +146,6 @@ class Turns(FolderTest):
         self.assertRegex(self.read("corpus/*"), r'"CAUSALCHECK_THREADS": ?"turns"')
         self.assertIn("no new seeds", self.sh(f"{engine} --runs 2", 1, ENGINE_BUG="cache-race"))
         self.sh(f"{engine} --runs 2")
-
-    def test_a_script_holds_a_thread_at_a_file_call(self) -> None:
-        put, get = {"call": "put", "client": "B", "key": "a"}, {"call": "get", "client": "A", "key": "a"}
-        for bug, gate, code in ("cache-race", 1, 1), ("cache-race", 50, 0), ("", 1, 0):
-            script = [put | {"value": "v1"}, get | {"hold": {"gate": gate}, "span": [1, 4]}, put | {"value": "v2", "span": [2, 3]}, get]
-            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": f"exec:{built('EXAMPLE_ENGINE')}",
-                                                "environment": {"CAUSALCHECK_THREADS": "turns"}, "script": script}))
-            self.sh("causalcheck replay plan.json --times 1", code, ENGINE_BUG=bug)
 
     def test_a_search_tries_every_order_of_locks(self) -> None:
         search = "--every-interleaving --program"

@@ -1,5 +1,6 @@
 """Nodes get the runs of any table, and enough time. After the faults, whatever failed has to work again."""
 
+import json
 import shutil
 
 from tests.program import FIND_ONLY, SOURCE, UNTIMED, ProgramTest
@@ -45,6 +46,13 @@ class Endings(ProgramTest):
     def test_a_node_is_away_for_minutes_while_its_keys_change(self):
         self.fuzz("eventual drops-tombstones after-minutes", 1, f"--faults partition {FIND_ONLY}")
         self.assertRegex(self.fuzz("eventual gives-up after-minutes", 1, f"--faults partition {FIND_ONLY}"), STAYS_BEHIND)
+
+    def test_a_limit_on_events_ends_a_wait_before_the_sweep(self):
+        for limit, code in ({"or_after_events": 5000}, 0), ({}, 1):
+            script = [{"invoke": "put", "args": ["a", "v"]}, {"invoke": "get", "args": ["a"], "after_ms": 1_000_000, **limit}]
+            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "script": script,
+                                                "backend": f"exec:node {SOURCE}/tests/network/last_writer.js causal sweeps sweeps-all"}))
+            self.sh("causalcheck replay plan.json --times 1", code)
 
     def test_a_store_that_counts_ticks_gets_minutes(self):
         self.fuzz("eventual repairs-slowly", 0, "--faults loss,partition", runs=15)

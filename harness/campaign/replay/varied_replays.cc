@@ -34,7 +34,8 @@ void heal_before_settling(CallScript& script) {
   const auto settle = script.begin() + static_cast<std::ptrdiff_t>(settle_in(script));
   if (settle == script.end()) return;
   script.insert(settle, ScriptEntry{.kind = ScriptEntry::Kind::kNetwork,
-                                    .timing = {.after_ms = settle->timing.after_ms}});
+                                    .timing = {.after_ms = settle->timing.after_ms,
+                                               .events_max = settle->timing.events_max}});
 }
 
 /// The later ones say more of a saved failure.

@@ -82,6 +82,7 @@ void NetworkDriver::add(const NetworkStep& step) {
 
 void NetworkDriver::wait_for(const NetworkTiming& timing, const NetworkChange* change) {
   using enum NetworkStep::Until;
+  if (timing.events_max != 0) return idle_within(timing.after_ms, timing.events_max);
   NetworkStep step{.node = timing.node % nodes_, .ms = timing.after_ms, .count = timing.count};
   if (timing.trigger != NetworkTiming::Trigger::kNone) {
     // A crash inside a handler loses the message that the handler was given.
@@ -108,6 +109,20 @@ void NetworkDriver::idle(std::int64_t ms) {
   }
   report_.now.ms = now;  // so that the number of requests changes no later wait
   wait_for({.after_ms = static_cast<std::uint32_t>(ms)});
+}
+
+// Each part is twice as long as the one before, for as long as that makes few events.
+void NetworkDriver::idle_within(std::int64_t ms, Position events) {
+  constexpr Position kEventsOfAPart = 2000;
+  if (!flush()) return;
+  const Position last = report_.now.tick + events;
+  for (std::int64_t part = 100; ms > 0 && report_.now.tick < last;) {
+    const Position before = report_.now.tick;
+    idle(std::min(part, ms));
+    if (!flush()) return;
+    ms -= part;
+    if (report_.now.tick - before < kEventsOfAPart) part *= 2;
+  }
 }
 
 // The trials and the ending repeat their writes, but such a set gets each element once.

@@ -85,6 +85,8 @@ class NetworkDriver {
   };
 
   void add(const NetworkStep& step);
+  /// Lets time pass, but only until the network has had about so many events.
+  void idle_within(std::int64_t ms, Position events);
   const Invocation& with_new_element(const Invocation& call);
   const Invocation& with_node(const Invocation& call);
   void change_links(const NetworkChange& change);

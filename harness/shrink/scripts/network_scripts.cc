@@ -22,11 +22,16 @@ CallScript without_keeping_time(const CallScript& script, std::size_t first, std
     return entry.timing.trigger == NetworkTiming::Trigger::kOwnCall;
   };
   std::uint64_t ms = 0;
-  for (std::size_t i = first; i <= first + count && i < script.size(); ++i)
+  std::uint32_t events_max = 0;
+  for (std::size_t i = first; i <= first + count && i < script.size(); ++i) {
     ms += is_only_a_limit(script[i]) ? 0 : script[i].timing.after_ms;
+    events_max = std::max(events_max, script[i].timing.events_max);
+  }
   CallScript rest = without(script, first, count);
   if (first >= rest.size() || ms == 0) return rest;
-  if (is_only_a_limit(rest[first])) rest[first].timing.trigger = NetworkTiming::Trigger::kNone;
+  if (is_only_a_limit(rest[first]) || events_max != 0)
+    rest[first].timing.trigger = NetworkTiming::Trigger::kNone;
+  rest[first].timing.events_max = events_max;
   rest[first].timing.after_ms =
       static_cast<std::uint32_t>(std::min<std::uint64_t>(ms, kNetworkWaitMsMax));
   return rest;

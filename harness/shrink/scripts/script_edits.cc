@@ -53,10 +53,13 @@ CallScript as_they_stand(CallScript script) {
 }
 
 CallScript without_faults(CallScript script, FaultKind kind) {
-  std::uint32_t waited_ms = 0;
+  NetworkTiming waited;
   for (ScriptEntry& entry : script) {
-    entry.timing.after_ms = std::min(entry.timing.after_ms + waited_ms, kNetworkWaitMsMax);
-    waited_ms = entry.change.fault == kind ? entry.timing.after_ms : 0;
+    NetworkTiming& timing = entry.timing;
+    timing.after_ms = std::min(timing.after_ms + waited.after_ms, kNetworkWaitMsMax);
+    if (waited.events_max != 0) timing.trigger = NetworkTiming::Trigger::kNone;
+    timing.events_max = std::max(timing.events_max, waited.events_max);
+    waited = entry.change.fault == kind ? timing : NetworkTiming{};
     if (std::erase_if(entry.faults, [kind](const ScriptFault& one) { return one.kind == kind; }) >
         0)
       entry.draws.clear();

@@ -90,6 +90,8 @@ struct NetworkTiming {
   /// How long the script waits for a call. It may still finish until its client's next one.
   std::optional<std::uint32_t> wait_ms{};
   bool tries_once = false;  // a rejected call goes to no other node
+  /// Without a trigger, it happens earlier once the network has had so many events. 0: no limit.
+  std::uint32_t events_max = 0;
 
   [[nodiscard]] bool counts_messages() const {
     return trigger == Trigger::kSend || trigger == Trigger::kReceipt;

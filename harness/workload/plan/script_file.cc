@@ -134,6 +134,7 @@ NetworkChange read_change(JsonMembers<>& in) {
 
 void write_timing(json& out, const NetworkTiming& timing) {
   if (timing.after_ms != 0) out["after_ms"] = timing.after_ms;
+  if (timing.events_max != 0) out["or_after_events"] = timing.events_max;
   if (timing.wait_ms) out["wait_ms"] = *timing.wait_ms;
   if (timing.tries_once) out["tries_once"] = true;
   if (timing.trigger == NetworkTiming::Trigger::kOwnCall) out["or_after_own_call"] = true;
@@ -145,6 +146,7 @@ void write_timing(json& out, const NetworkTiming& timing) {
 NetworkTiming read_timing(JsonMembers<>& in) {
   NetworkTiming timing;
   in["after_ms"].read(timing.after_ms);
+  in["or_after_events"].read(timing.events_max);
   in["wait_ms"].read(timing.wait_ms);
   if (in["or_after_own_call"].flag()) timing.trigger = NetworkTiming::Trigger::kOwnCall;
   timing.tries_once = in["tries_once"].flag();

@@ -90,6 +90,9 @@ std::string problem_with_network(const ScriptEntry& entry) {
   if (std::max(timing.after_ms, timing.wait_ms.value_or(0)) > kNetworkWaitMsMax) {
     return fmt::format("waits for more than {} ms", kNetworkWaitMsMax);
   }
+  if (timing.events_max != 0 && timing.trigger != NetworkTiming::Trigger::kNone) {
+    return R"(has "or_after_events", and so can have no other "or_after_...")";
+  }
   if (timing.counts_messages() && (timing.count == 0 || timing.node >= kRealTimeNodesMax)) {
     return R"(needs a "node", and a number of its messages from 1 on)";
   }

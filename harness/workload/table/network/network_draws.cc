@@ -58,10 +58,26 @@ class NetworkDraws : NetworkEntries {
         calls[i].awaits = is_real_time() ? ScriptEntry::Await::kLink : ScriptEntry::Await::kLag;
       script_.push_back(std::move(calls[i]));
     }
+    if (has_long_outage_)
+      std::ranges::for_each(script_, [this](ScriptEntry& one) { limit_events(one.timing); });
     return std::move(script_);
   }
 
  private:
+  /// The trial cannot see every timer: some run only under a fault, and some belong to the runtime
+  /// of the language. So a long wait also ends when it has had the events that the known ones
+  /// explain.
+  void limit_events(NetworkTiming& timing) const {
+    constexpr std::uint64_t kLeast = 5000;
+    constexpr std::uint64_t kMost = 400'000;
+    if (timing.trigger != NetworkTiming::Trigger::kNone ||
+        timing.after_ms <= std::max(kOutagesMs.back(), pace_.patience_ms()))
+      return;
+    const std::uint64_t of_a_tick = std::uint64_t{4} * nodes_ * nodes_;
+    timing.events_max = static_cast<std::uint32_t>(
+        std::clamp(of_a_tick * ticks_in(timing.after_ms), kLeast, kMost));
+  }
+
   /// How often the shortest timer fires in this time, which is what the time costs.
   [[nodiscard]] std::uint32_t ticks_in(std::uint32_t ms) const {
     return pace_.shortest_timer_ms == 0 ? 0 : ms / pace_.shortest_timer_ms;
@@ -120,6 +136,7 @@ class NetworkDraws : NetworkEntries {
   }
 
   [[nodiscard]] std::uint32_t long_outage_ms() {
+    has_long_outage_ = true;
     const std::uint32_t ms = draws_.one_of(kLongOutagesMs);
     const std::uint64_t affordable = kTicksOfALongOutage * pace_.shortest_timer_ms;
     return affordable == 0 ? ms
@@ -436,6 +453,8 @@ class NetworkDraws : NetworkEntries {
     add_change(heal, draws_.one_in(6));
     gap_ = draws_.one_in(3) ? long_wait() : draws_.below(4);
   }
+
+  bool has_long_outage_ = false;
 };
 
 }  // namespace
