@@ -86,7 +86,7 @@ class Aims(AimedRunsTest):
         def unmet(budget: str) -> str:
             return str([line["text"] for line in self.fuzz(store, f"{budget} --faults drop-answer --events 4")["not_tested"] if line["id"] == "never-met"])
         writes = "put|delete|append|take"
-        self.assertRegex(unmet("--runs 2"), writes)
+        self.assertRegex(unmet("--runs 4"), writes)
         self.assertNotRegex(unmet(f"{NO_TIME} --max-time 1h"), writes)
 
     def test_keys_are_nested_paths(self) -> None:
@@ -148,12 +148,12 @@ class Gaps(AimedRunsTest):
         self.fuzz(self.table(transact % "false"), "--runs 40 --claim serializable --strict")
         self.assertIn("transactions-that-write", self.fuzz(self.table(transact % "true"), "--runs 40 --claim serializable --strict", 2)["why"])
 
-    def test_a_key_that_stays_unreadable_after_a_fault_is_a_gap(self) -> None:
+    def test_a_key_that_stays_unreadable_after_a_fault_breaks(self) -> None:
         self.env["PYTHONPATH"] = str(SOURCE / "libraries/python")
         self.write("segments.py", SEGMENTS)
         command = f"fuzz 'exec:python3 -B segments.py %s' --seed 1 --jobs 1 --runs 40 --faults drop-request --strict {FIND_ONLY}"
         self.result(command % "raises", 0)
-        self.assertIn('"unreadable-keys"', self.result(command % "swallows", 2)["why"])
+        self.assertIn("no such segment", self.result(command % "swallows", 1)["violations"][0]["sentence"])
 
     def test_the_names_of_version_0_1_stay_valid(self) -> None:
         store = self.table("contract: {}, put: (k, v) => (!v || k.length > 250 || v.length > 5000 ? refuse() : "
