@@ -24,7 +24,7 @@ void ShrinkBudget::note_gain() {
 
 double ShrinkBudget::share_of(std::chrono::nanoseconds time, std::uint64_t runs) const {
   using Seconds = std::chrono::duration<double>;
-  constexpr Seconds kOvertimeMax = std::chrono::minutes(2);
+  constexpr Seconds kOvertimeMax{30};
   const Seconds allowed = options_.time;
   const double by_clock = allowed > Seconds::zero() ? time / allowed : 1;
   if (options_.candidates_least == 0) return by_clock;

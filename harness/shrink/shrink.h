@@ -48,7 +48,7 @@ struct ShrinkOptions {
   ShrinkMatch match = ShrinkMatch::kFirstBroken;
   /// Armed for each run, when there is one.
   Watch* watch = nullptr;
-  /// So many runs are made even after `time`, for up to two minutes more, so that failures
+  /// So many runs are made even after `time`, for up to 30 seconds more, so that failures
   /// shrink on slow stores and busy machines too.
   std::uint32_t candidates_least = 0;
   /// A plan with at most this many events is shrunk no further. Scripts ignore it.

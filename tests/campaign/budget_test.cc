@@ -39,10 +39,10 @@ TEST(ShrinkBudget, EndsAtItsCapAlthoughItGains) {
   EXPECT_TRUE(budget.is_spent());
 }
 
-TEST(ShrinkBudget, GivesASlowStoreTwoMinutesMore) {
+TEST(ShrinkBudget, GivesASlowStoreHalfAMinuteMore) {
   const ShrinkOptions options = patience_without_time();
-  EXPECT_LT(ShrinkBudget(options).share_of(std::chrono::seconds(119), 1), 1);
-  EXPECT_GT(ShrinkBudget(options).share_of(std::chrono::seconds(121), 1), 1);
+  EXPECT_LT(ShrinkBudget(options).share_of(std::chrono::seconds(29), 1), 1);
+  EXPECT_GT(ShrinkBudget(options).share_of(std::chrono::seconds(31), 1), 1);
 }
 
 TEST(ShrinkBudget, ObeysATimeThatIsSet) {
