@@ -7,6 +7,7 @@ causalcheck_add_library(
     client_steps.h
     call_failure.h cause_marks.h
     claims.cc claims.h
+    byte_keys.cc byte_keys.h
     consistency.cc consistency.h
     datum.cc datum.h
     declaration.cc declaration.h

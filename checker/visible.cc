@@ -6,6 +6,8 @@
 #include <cstring>
 #include <utility>
 
+#include "checker/byte_keys.h"
+
 namespace causalcheck {
 namespace {
 
@@ -91,6 +93,9 @@ std::string visible(std::string_view text, LineFeeds line_feeds) {
     const std::size_t length = utf8_length(text);
     if (length == 0) {
       out += "\xEF\xBF\xBD";  // U+FFFD
+    } else if (const std::optional<unsigned char> byte = byte_at_start(text)) {
+      constexpr std::string_view kDigits = "0123456789abcdef";
+      out += {'\\', 'x', kDigits[*byte >> 4U], kDigits[*byte & 0xFU]};
     } else if (const char32_t code = first_of(text).code;
                is_hidden(code) && !(code == '\n' && line_feeds == LineFeeds::kKept)) {
       append_code(out, code);

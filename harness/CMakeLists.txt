@@ -219,6 +219,7 @@ causalcheck_add_library(
     run/coverage.cc run/coverage.h
     run/decided_calls.cc run/decided_calls.h
     run/ending.cc run/ending.h
+    run/page_cache.cc run/page_cache.h
     run/run_gaps.cc run/run_gaps.h
     run/fresh_name.cc run/fresh_name.h
     run/inconclusive.cc run/inconclusive.h
@@ -428,6 +429,7 @@ causalcheck_add_library(
     workload/survey/api_survey.cc workload/survey/api_survey.h
     workload/survey/capacity.cc workload/survey/capacity.h
     workload/survey/checked_trials.cc workload/survey/checked_trials.h
+    workload/survey/large_values.cc workload/survey/large_values.h
     workload/survey/legal_variation.cc workload/survey/legal_variation.h
     workload/survey/network_pace.cc workload/survey/network_pace.h
     workload/survey/store_limits.cc workload/survey/store_limits.h
@@ -463,6 +465,7 @@ causalcheck_add_library(
     workload/table/pools.cc workload/table/pools.h
     workload/table/revisions.cc workload/table/revisions.h
     workload/table/run_kinds.cc workload/table/run_kinds.h
+    workload/table/scale_draws.cc workload/table/scale_draws.h
     workload/table/small_draws.cc workload/table/small_draws.h
     workload/table/store_access.cc workload/table/store_access.h
     workload/table/queue_drain.cc workload/table/queue_drain.h

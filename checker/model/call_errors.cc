@@ -91,6 +91,11 @@ bool is_doubtful_panic(const ApiCall& call, const History& history) {
 
 }  // namespace
 
+bool has_huge_value(const Invocation& call) {
+  const Datum& value = call.arguments.at(1);
+  return value.text().size() + value["$bytes"].text().size() / 2 > kUsualValueBytesMax;
+}
+
 bool is_huge_write(std::size_t index, const History& history) {
   const Invocation& call = history.api_calls[index].invocation;
   if (!row_of(call.verb).writes) return false;
@@ -120,7 +125,8 @@ bool may_refuse(std::size_t index, const History& history) {
   const ApiReply& reply = history.api_calls[index].reply;
   return may_meet_other_type(index, history) ||
          (reply.fatal == FatalEnd::kNone && !is_defect(reply) &&
-          meets_closed_store(index, history)) ||
+          (meets_closed_store(index, history) ||
+           has_huge_value(history.api_calls[index].invocation))) ||
          (reply.status == ApiReply::Status::kThrew && !is_defect(reply) &&
           (is_huge_write(index, history) || has_filled_store(index, history) ||
            follows_failed_step(index, history)));

@@ -12,6 +12,10 @@ namespace causalcheck::model {
 /// A store may refuse a list of more keys, or a transaction of more steps, with an error of its
 /// own.
 inline constexpr std::size_t kUsualListMax = 1200;
+/// It may fail a longer value with any error.
+inline constexpr std::size_t kUsualValueBytesMax = 1U << 20U;
+
+[[nodiscard]] bool has_huge_value(const Invocation& call);
 
 [[nodiscard]] inline bool is_cut(const FaultWindow& fault) {
   return fault.kind == "crash" || fault.kind == "power-loss";

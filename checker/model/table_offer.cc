@@ -109,7 +109,8 @@ TableOffer::TableOffer(Datum offer)
       takes_bursts(json["bursts"].is_true()),
       nests_handles(json["nests"].is_true()),
       checks_events(json["checks_events"].is_true()),
-      has_storage_calls(json["storage_calls"].is_true()) {
+      has_storage_calls(json["storage_calls"].is_true()),
+      takes_byte_keys(json["byte_keys"].is_true()) {
   // Libraries that know nothing of `apart` send their guess as `owned`.
   const Datum& apart = json["apart"].is_null() ? json["owned"] : json["apart"];
   if (!apart.is_null()) is_apart = apart.is_true();

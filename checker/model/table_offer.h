@@ -79,6 +79,7 @@ struct ContractTerms {
   [[nodiscard]] bool takes_texts() const { return values <= ValueType::kJson; }
   [[nodiscard]] bool has_step(const char* op) const { return steps.is_null() || steps.lists(op); }
   [[nodiscard]] bool has_default_keys() const { return !has_number_keys && key_families.is_null(); }
+  [[nodiscard]] bool has_byte_keys() const { return key_families.lists("bytes"); }
   [[nodiscard]] bool has_keys_of(const ContractTerms& other) const {
     return has_number_keys == other.has_number_keys && key_families == other.key_families;
   }
@@ -141,11 +142,12 @@ struct TableOffer {
 
   std::optional<NetworkOffer> network{};
 
-  // Only OffersApi::api_offer has these four.
+  // Only OffersApi::api_offer has these five.
   bool takes_bursts = false;
   bool nests_handles = false;      // a transaction or snapshot can open a cursor
   bool checks_events = false;      // its event loop has the steps `disk` and `check`
   bool has_storage_calls = false;  // it is simulated, and faults can strike below its code
+  bool takes_byte_keys = false;    // its library converts them, as checker/byte_keys.h describes
 
   /// Whether one object of the store can be called in tight loops.
   [[nodiscard]] bool can_burst() const {

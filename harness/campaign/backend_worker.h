@@ -111,6 +111,7 @@ class BackendWorker final : public Worker {
 
   bool select(std::uint64_t seed) override {
     if (!guided_) {
+      pace_.end_seed();
       // A shard may have no other seeds, and has to run all of its own.
       if (folder_planner_ && options_.shards == 1 &&
           folder_planner_->skips_seed(options_.plan, seed, options_.time.value_or(Time::max())))
@@ -119,10 +120,12 @@ class BackendWorker final : public Worker {
       if (folder_planner_ && folder_planner_->complete(options_.plan, plan_))
         return !is_postponed();
       if (planner_) {
-        std::string seen = planner_->complete(options_.plan, plan_);
+        const KindOfRun kind = planner_->kind_of(options_.plan, plan_);
+        if (!pace_.admits(kind, std::chrono::steady_clock::now() - attached_)) return false;
+        std::string seen = planner_->complete(options_.plan, kind, plan_);
         if (!seen.empty()) seen_in_survey_ = std::move(seen);
         if (!seen_in_survey_.empty()) return true;
-        if (is_postponed()) return false;
+        if (!is_at_scale(kind) && is_postponed()) return false;
         pace_.fit(std::chrono::steady_clock::now() - attached_, plan_);
       }
       if (causes_ != nullptr && is_of_api(plan_.script)) causes_->avoid(plan_);
@@ -246,6 +249,8 @@ class BackendWorker final : public Worker {
     pace_.begin_trial();
     const RunResult result = trial(plan);
     pace_.end_trial();
+    planner_->note_steps(result.coverage.other_steps);
+    if (planner_->may_trial_fail()) return result.failure ? nullptr : &runner().bare_history();
     if (result.failure) {
       if (!options_.stopped()) seen_in_survey_ = result.failure->text;
       return nullptr;

@@ -41,15 +41,27 @@ void TablePace::note(std::size_t calls, std::chrono::nanoseconds took) {
 
 bool TablePace::postpones(std::chrono::nanoseconds elapsed, const Plan& plan) {
   constexpr std::ptrdiff_t kCallsOfAShortScript = 200;
-  // Counted runs and shards have to make all of their seeds.
-  if (!options_.time || options_.runs || options_.shards > 1 || plan.long_fault ||
-      aim_of(plan.seed) || !is_of_api(plan.script) ||
+  if (!may_skip_seeds() || plan.long_fault || aim_of(plan.seed) || !is_of_api(plan.script) ||
       !options_.plan.variety.value_or(Variety{}).events)
     return false;
   const bool is_early = elapsed < time_in_trials() + *options_.time / 5;
   if (++seeds_ > kRunsOfATableMin || (!is_early && elapsed < *options_.time)) return false;
   return std::ranges::count_if(std::span(plan.script).first(settle_in(plan.script)),
                                &ScriptEntry::is_call) > kCallsOfAShortScript;
+}
+
+bool TablePace::admits(KindOfRun kind, std::chrono::nanoseconds elapsed) {
+  // Such runs differ little from each other, so the first finds most of what they can.
+  constexpr int kShares = 40;
+  if (!is_at_scale(kind) || !may_skip_seeds()) return true;
+  if (kShares * at_scale_[kind] > elapsed) return false;
+  admitted_ = {kind, Clock::now()};
+  return true;
+}
+
+void TablePace::end_seed() {
+  if (admitted_) at_scale_[admitted_->first] += Clock::now() - admitted_->second;
+  admitted_.reset();
 }
 
 void TablePace::fit(std::chrono::nanoseconds elapsed, Plan& plan) const {

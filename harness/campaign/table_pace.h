@@ -2,9 +2,12 @@
 
 #include <chrono>
 #include <cstddef>
+#include <map>
 #include <optional>
+#include <utility>
 
 #include "harness/campaign/campaign.h"
+#include "harness/workload/table/run_kinds.h"
 
 namespace causalcheck {
 
@@ -30,15 +33,26 @@ class TablePace {
   /// bugs sooner and shrink better. They also make up the minimum of runs after the time is over.
   [[nodiscard]] bool postpones(std::chrono::nanoseconds elapsed, const Plan& plan);
 
+  /// Whether the next seed may be a run of this kind. Each kind at scale has a small share of the
+  /// time, which it uses until `end_seed`.
+  [[nodiscard]] bool admits(KindOfRun kind, std::chrono::nanoseconds elapsed);
+  void end_seed();
+
  private:
   using Clock = std::chrono::steady_clock;
   [[nodiscard]] std::chrono::nanoseconds time_in_trials() const;
+  /// Counted runs and shards have to make all of their seeds.
+  [[nodiscard]] bool may_skip_seeds() const {
+    return options_.time && !options_.runs && options_.shards == 1;
+  }
 
   const CampaignOptions& options_;
   std::uint64_t seeds_ = 0;
   std::chrono::nanoseconds in_past_trials_{};
   std::optional<Clock::time_point> trial_began_{};
   std::optional<std::chrono::nanoseconds> of_a_call_{};
+  std::map<KindOfRun, std::chrono::nanoseconds> at_scale_{};
+  std::optional<std::pair<KindOfRun, Clock::time_point>> admitted_{};
 };
 
 }  // namespace causalcheck

@@ -88,6 +88,7 @@ Skeleton python_skeleton(const Names& names, StoreKind kind, const OwnPlace& pla
       {"causalcheck/_threads.py", std::string(kPythonThreads)},
       {"causalcheck/_api_copy.py", std::string(kPythonApiCopy)},
       {"causalcheck/_api_kept.py", std::string(kPythonApiKept)},
+      {"causalcheck/_api_keys.py", std::string(kPythonApiKeys)},
       {"causalcheck/_api_burst.py", std::string(kPythonApiBurst)},
       {"causalcheck/_api_watch.py", std::string(kPythonApiWatch)}};
   skeleton.next_steps = put_into_path(place) + "causalcheck doctor 'exec:python3 " + program +

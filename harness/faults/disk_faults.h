@@ -26,6 +26,7 @@ struct ImageCase {
   std::vector<std::uint32_t> draws{};  // that aim a fault of a script at this point
   std::size_t image = 0;               // cases with equal folders have the same number
   bool may_be_torn = false;            // a power loss that may have kept a part of a write
+  std::string unsynced{};              // of a crash: what a power loss could take, in words
 };
 
 /// What a store made of a folder.

@@ -18,6 +18,7 @@
 #include "harness/run/inconclusive.h"
 #include "harness/run/interrupted.h"
 #include "harness/run/network/network_run.h"
+#include "harness/run/page_cache.h"
 #include "harness/run/retries.h"
 #include "harness/run/run_parts.h"
 #include "harness/run/schedule/loop/event_loop.h"
@@ -399,6 +400,8 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     recorded_.topics = info_.topics;
     recorded_.nodes = backend_.nodes();
     recorded_.declared = declaration_of(plan);
+    if (folder_ != nullptr)
+      folder_->keep_page_cache(can_keep_page_cache(plan, api_, recorded_.declared));
     recorded_.faults_asked = !plan.faults.empty();
     recorded_.filler_bytes = plan.workload.filler_bytes;
     recorder_.begin(recorded_, &checker_, holds_, views_);

@@ -54,6 +54,7 @@ Plan with_calls(const LastRun& run, Plan plan, bool with_draws) {
   plan.choices = run.consumed;
   plan.interrupts_calls = run.faults != nullptr && run.faults->interrupts_calls();
   if (run.is_simulated) plan.simulation_rules = kSimulationRules;
+  plan.keeps_page_cache = run.in_folder && faults_of(plan.faults).contains(FaultKind::kPowerLoss);
   if (!plan.script.empty()) return plan;
   Workload& workload = plan.workload;
   if (run.could.write_conditionally) workload.conditional_permille = use.conditional_permille;

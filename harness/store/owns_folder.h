@@ -23,6 +23,8 @@ class OwnsFolder : public HasBlindSpots {
   /// Whether the store's file calls are watched from the next reset on, as they are by default.
   /// The faults of a disk need that. Syncs do not reach the real disk either way.
   virtual void watch_file_calls(bool watches) = 0;
+  /// Whether unsynced data stay so when the store's process ends. Otherwise they become durable.
+  virtual void keep_page_cache(bool keeps) = 0;
   /// Announces a cut, before a call is sent. The store may then be killed at a file operation that
   /// `runtime` chooses. Crashable::crash_and_restart or PowerLosable::lose_power has to follow.
   virtual void aim_cut(Runtime& runtime) = 0;

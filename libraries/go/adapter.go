@@ -100,7 +100,7 @@ func (s *store) offer() object {
 	offer := object{
 		"verbs": s.methods.verbs(), "contract": s.contract.declared(), "operations": s.operations,
 		"namespaces": s.methods["namespace"] != nil, "acks": s.methods.anyWay("ack") != "", "connects": s.connects(),
-		"drains": false, "reference": true, "model_has_map": s.isMap() && s.reference()["put"] != nil,
+		"byte_keys": true, "drains": false, "reference": true, "model_has_map": s.isMap() && s.reference()["put"] != nil,
 	}
 	if s.connects() {
 		offer["tokens"] = s.hasTokens

@@ -5,6 +5,7 @@ package causalcheck
 import (
 	"encoding/hex"
 	"math"
+	"strings"
 	"time"
 	"unicode/utf8"
 )
@@ -40,7 +41,41 @@ func decode[D Data](wire any) D {
 		}
 		return D(bytes)
 	}
-	return D(wire.(string))
+	return D(rawBytes(wire.(string)))
+}
+
+// In a key of the family bytes, the code point standIns+b stands for the byte b from 0x80 on.
+const standIns = 0x10FE00
+
+func rawBytes(text string) string {
+	if strings.IndexByte(text, 0xF4) < 0 { // each of them begins with it
+		return text
+	}
+	var raw []byte
+	for _, char := range text {
+		if char >= standIns+0x80 && char <= standIns+0xFF {
+			raw = append(raw, byte(char-standIns))
+		} else {
+			raw = utf8.AppendRune(raw, char)
+		}
+	}
+	return string(raw)
+}
+
+// keyText is the reverse of rawBytes.
+func keyText(raw string) string {
+	if utf8.ValidString(raw) {
+		return raw
+	}
+	var text []byte
+	for raw != "" {
+		char, size := utf8.DecodeRuneInString(raw)
+		if char == utf8.RuneError && size == 1 {
+			char = standIns + rune(raw[0])
+		}
+		text, raw = utf8.AppendRune(text, char), raw[size:]
+	}
+	return string(text)
 }
 
 func decodeOptional[D Data](wire any) *D {
@@ -121,10 +156,12 @@ func moveResult[K, V Data](pair *Pair[K, V], err error) (any, error) {
 func encode(result any, binary bool) any {
 	switch result := result.(type) {
 	case string:
-		return encode(stored(result), false)
+		return keyText(result)
 	case []byte:
-		if result != nil {
-			return encode(stored(result), binary)
+		if result != nil && !binary {
+			return keyText(string(result))
+		} else if result != nil {
+			return encode(stored(result), true)
 		}
 	case stored:
 		if binary || !utf8.ValidString(string(result)) {

@@ -85,6 +85,25 @@ TEST_F(Disk, KeepsWhatLinuxGuaranteesAndNoMore) {
   }
 }
 
+TEST_F(Disk, AKillLeavesUnsyncedDataToALaterPowerLoss) {
+  const auto left_after = [&](bool keeps_page_cache, const FileCalls& recovery) {
+    folder().keep_page_cache(false);
+    begin_with("old");
+    folder().keep_page_cache(keeps_page_cache);
+    for (const FileCalls& calls :
+         {FileCalls([] { std::ofstream("f", std::ios::app) << "new"; }), recovery}) {
+      EXPECT_TRUE(child_succeeds(children_.start(calls)));
+      EXPECT_TRUE(folder().keep_everything().has_value());
+      EXPECT_EQ(folder_text(folder().path()), "f=oldnew");
+    }
+    EXPECT_TRUE(folder().lose_power({}).has_value());
+    return folder_text(folder().path());
+  };
+  EXPECT_EQ(left_after(true, [] {}), "f=old");
+  EXPECT_EQ(left_after(true, [] { MUST(::fsync(::open("f", O_RDONLY)) == 0); }), "f=oldnew");
+  EXPECT_EQ(left_after(false, [] {}), "f=oldnew");
+}
+
 TEST_F(Disk, KeepsOrUndoesAShiftAsAWhole) {
   const std::vector<FileIdiom> idioms = shifting_idioms();
   if (idioms.empty()) GTEST_SKIP() << "TMPDIR has to be on ext4 or XFS";
@@ -412,6 +431,18 @@ TEST_F(Disk, TearsASynchronousWrite) {
   EXPECT_THAT(
       cut_at({.tears = true}, large_write("write", O_DSYNC | O_APPEND), PowerCut::Data::kCutShort),
       MatchesRegex("during write of f: f=oldn\\*[0-9]+"));
+}
+
+TEST_F(Disk, ASynchronousWriteOutlivesTheKillOfItsProcess) {
+  begin_with("old");
+  folder().keep_page_cache(true);
+  folder().aim({.tears = true}, [] {});
+  const pid_t child = children_.start(large_write("write", O_DSYNC));
+  folder().await_kill(std::chrono::minutes(1), std::chrono::minutes(1));
+  EXPECT_THAT(folder().disarm(), Optional(std::string("during write of f")));
+  EXPECT_TRUE(folder().keep_everything().has_value());
+  EXPECT_FALSE(child_succeeds(child));
+  EXPECT_EQ(folder().lose_power({}).value(), "nothing lost");
 }
 
 TEST_F(Disk, TearsNoWriteThatHasReturnedOrNotBegun) {

@@ -48,6 +48,9 @@ class Shared:
         def test_values_may_be_any_bytes(self) -> None:
             self.expect("binary")
 
+        def test_keys_may_be_any_bytes(self) -> None:
+            self.expect("prefix")
+
         def test_a_connection_gets_its_token(self) -> None:
             self.expect("token")
 
@@ -94,6 +97,9 @@ class Rust(Shared.Library):
 
     def command(self, store: str) -> str:
         return shlex.join([built("tests/libraries/rust", tests=True), "--nocapture", "--test-threads=2", store])
+
+    def test_a_table_of_text_refuses_byte_keys(self) -> None:
+        self.assertIn("this table's keys are text", self.sh(self.command("text_keys"), self.failure_code))
 
     def test_its_unit_tests(self) -> None:
         self.assertIn("json::tests::", self.sh(shlex.quote(built("libraries/rust", tests=True))))

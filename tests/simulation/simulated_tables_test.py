@@ -1,6 +1,6 @@
 """Tables in lock step: a race replays exactly, storage calls meet faults, and a search covers every interleaving."""
 
-from tests.program import SOURCE
+from tests.program import FIND_ONLY, SOURCE
 from tests.simulation.simulation_case import HERE, SimulationCase
 
 
@@ -24,6 +24,23 @@ class Python(SimulationCase):
         search = f"causalcheck fuzz 'exec:{self.COUNTER}' --jobs 1 --every-interleaving --program=new:increment,increment"
         self.sh(search)
         self.assertIn("model breaks", self.sh(search, 1, BUG="racy"))
+
+
+class Commits(SimulationCase):
+    COMMITS = f"python3 -S {SOURCE}/fixtures/api/commits.py"
+    GENERATIONS, SIZES = 69, 71  # the first seed of each kind of run
+
+    def run_seed(self, words, seed, code):
+        return self.result(f"fuzz 'exec:{self.COMMITS} {words}' --seed {seed} --jobs 1 {FIND_ONLY}", code)
+
+    def test_the_hundredth_commit(self):
+        self.run_seed("", self.GENERATIONS, 0)
+        self.assertIn('"v99" instead of "v100"', self.run_seed("two-digits", self.GENERATIONS, 1)["violations"][0]["sentence"])
+
+    def test_a_huge_value(self):
+        self.assertNotIn("large values", str(self.run_seed("", self.SIZES, 0)["not_tested"]))
+        self.run_seed("one-part", self.SIZES, 1)
+        self.assertIn("too many storage calls", str(self.run_seed("pieces", self.SIZES, 0)["not_tested"]))
 
 
 class Node(Python):

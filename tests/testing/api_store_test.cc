@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "harness/testing/backend_test.h"
 
@@ -53,6 +54,15 @@ ApiTable table_over(const Data& data, const ApiEnvironment& environment, ApiBug 
   return table;
 }
 
+BackendTestResult tested(const MakeApiTable& make, std::uint64_t runs) {
+  BackendTestOptions options;
+  options.runs = runs;
+  options.seed = 1;
+  options.out = "";
+  return test_backend([make] { return make_api_backend(make); }, options, {"Api", "api"},
+                      [](const std::string&) {});
+}
+
 BackendTestResult tested_with(ApiBug bug) {
   const auto make = [bug](ApiEnvironment& environment) {
     ApiTable table = table_over(std::make_shared<Data::element_type>(), environment, bug);
@@ -63,12 +73,7 @@ BackendTestResult tested_with(ApiBug bug) {
     };
     return table;
   };
-  BackendTestOptions options;
-  options.runs = 300;
-  options.seed = 1;
-  options.out = "";
-  return test_backend([make] { return make_api_backend(make); }, options, {"Api", "api"},
-                      [](const std::string&) {});
+  return tested(make, 300);
 }
 
 TEST(ApiStore, TheControlHolds) {
@@ -85,6 +90,33 @@ TEST(ApiStore, EachPlantedBugIsShownInItsOwnCalls) {
     const BackendTestResult result = tested_with(bug);
     ASSERT_EQ(result.failures.size(), 1U) << call;
     EXPECT_NE(result.failures[0].find(call), std::string::npos) << result.failures[0];
+  }
+}
+
+TEST(ApiStore, ByteKeysFindAWrongEndOfAPrefix) {
+  for (const bool has_bug : {false, true}) {
+    const auto make = [has_bug](ApiEnvironment& environment) {
+      const Data data = std::make_shared<Data::element_type>();
+      ApiTable table;
+      for (const char* const verb : {"put", "get"})
+        table.verbs[verb] = table_over(data, environment, ApiBug::kNone).verbs[verb];
+      table.verbs["list"] = [data, has_bug](const Arguments& a) {
+        const std::string& prefix = a[0].text();
+        std::vector<Datum> keys;
+        for (const auto& [key, stored] : *data) {
+          if (key.text().starts_with(prefix) && (!has_bug || key.text() < prefix + '\xff'))
+            keys.push_back(key);
+        }
+        return Datum::of_list(keys);
+      };
+      table.contract = Datum::of_object({{"keys", Datum::of_list({"bytes"})}});
+      table.disposable = true;
+      return table;
+    };
+    const BackendTestResult result = tested(make, 30);
+    const std::string failure = result.failures.empty() ? "" : result.failures.front();
+    EXPECT_TRUE(has_bug ? failure.find(R"(\xff)") != std::string::npos : failure.empty())
+        << failure;
   }
 }
 
@@ -123,13 +155,7 @@ TEST(ApiStore, ConnectionsAreCausalOnlyIfTheyHonourTheirTokens) {
       table.disposable = true;
       return table;
     };
-    BackendTestOptions options;
-    options.runs = 40;
-    options.seed = 1;
-    options.out = "";
-    const BackendTestResult result =
-        test_backend([make] { return make_api_backend(make); }, options, {"Api", "api"},
-                     [](const std::string&) {});
+    const BackendTestResult result = tested(make, 40);
     const std::string failure = result.failures.empty() ? "" : result.failures.front();
     EXPECT_TRUE(honours ? failure.empty() : failure.find("connect(token of") != std::string::npos)
         << failure;
@@ -149,13 +175,7 @@ TEST(ApiStore, AStoreOfTheUserKeepsItsDataAndGetsNoOther) {
       table.disposable = is_declared;
       return table;
     };
-    BackendTestOptions options;
-    options.runs = 30;
-    options.seed = 1;
-    options.out = "";
-    const BackendTestResult result =
-        test_backend([make] { return make_api_backend(make); }, options, {"Api", "api"},
-                     [](const std::string&) {});
+    const BackendTestResult result = tested(make, 30);
     EXPECT_TRUE(result.failures.empty()) << result.failures.front();
     ASSERT_EQ(data->size(), 1U);
     EXPECT_EQ(data->begin()->second.value.text(), "mine");

@@ -271,6 +271,12 @@ void DiskModel::catch_up(pid_t thread) {
   settle_writes(thread);
 }
 
+void DiskModel::catch_up_with_all() {
+  while (!changing_.empty()) catch_up(*changing_.begin());
+  while (!other_calls_.empty()) catch_up(other_calls_.front().thread);
+  while (!synced_writes_.empty()) catch_up(synced_writes_.front().thread);
+}
+
 FileImage DiskModel::content_now(const Node& file) {
   FileImage content = file.synced;
   if (!content.load(file.file.get())) note_blind_spot(file.name + " cannot be read");

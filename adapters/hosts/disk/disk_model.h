@@ -47,6 +47,8 @@ class DiskModel {
 
   /// `thread` makes another call, so its earlier ones have ended.
   void catch_up(pid_t thread);
+  /// All calls have ended.
+  void catch_up_with_all();
   /// The file or directory with this status, if it is or was in the folder.
   [[nodiscard]] NodePointer find(const struct stat& status) const;
   /// The same by number. Without a device, that of any file in the folder will do.

@@ -53,6 +53,7 @@ class WatchedCalls {
   bool refuses_async_io = true;
   bool has_refused_async_io = false;
   bool watches_launches = true;
+  bool keeps_page_cache = false;
   bool has_unwatched = false;  // processes
   bool was_interrupted = false;
   bool writes_synchronously = false;

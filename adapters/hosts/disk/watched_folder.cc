@@ -230,13 +230,28 @@ Result<std::string> WatchedFolder::lose_power(const PowerCut& cut, Datum* accoun
   return losses_text(std::move(losses));
 }
 
+void WatchedFolder::keep_page_cache(bool keeps) {
+  const std::lock_guard lock(impl_->mutex);
+  impl_->keeps_page_cache = keeps;
+}
+
 Result<void> WatchedFolder::keep_everything() {
   const std::lock_guard lock(impl_->mutex);
+  DiskModel* const disk = impl_->disk.get();
+  const bool keeps_cache = impl_->keeps_page_cache && disk != nullptr;
+  // Linux finishes the sync of a synchronous write even if its process is killed.
+  if (struct stat status{};
+      keeps_cache && impl_->held_write && ::fstat(impl_->held_write->file.get(), &status) == 0) {
+    if (const auto file = disk->find(status)) disk->expect_write(0, file, impl_->held_write->write);
+  }
   if (const Result<void> ended = impl_->end_processes(); ended.has_error()) return ended;
-  if (impl_->disk != nullptr) {
-    const FolderImage left = impl_->disk->current();  // which also finds the blind spots
-    if (impl_->disk->has_dropped_data() && impl_->disk->blind_spot().empty()) {
+  if (disk != nullptr) {
+    const FolderImage left = disk->current();  // which also finds the blind spots
+    if (disk->has_dropped_data() && disk->blind_spot().empty()) {
       if (const Result<void> rebuilt = fill_folder(impl_->path, left); !rebuilt) return rebuilt;
+    } else if (keeps_cache) {
+      disk->catch_up_with_all();
+      return {};
     }
   }
   impl_->start_over();

@@ -112,15 +112,18 @@ class WatchedFolder {
   /// Makes all that has been written durable, while the store goes on.
   void sync();
 
-  // Each of these kills the processes that still use the folder, and leaves all of it durable.
-  // Errors: kUnavailable.
+  /// Whether `keep_everything` leaves unsynced data to a later power loss. By default it does not.
+  void keep_page_cache(bool keeps);
+
+  // Each of these kills the processes that still use the folder, and otherwise leaves all of it
+  // durable. Errors: kUnavailable.
 
   /// Rebuilds the folder as `cut` leaves it, and says what was lost: "rename to CURRENT undone,
   /// last 212 bytes of 000003.log dropped". With a blind spot nothing is lost.
   /// `account`, if given, gets DiskModel::account_of.
   [[nodiscard]] Result<std::string> lose_power(const PowerCut& cut, Datum* account = nullptr);
   /// Keeps everything that was written, as after a kill -9 or a clean shutdown. Only what a failed
-  /// sync has dropped is lost, as if the page cache had let go of it.
+  /// sync has dropped is lost, as if the page cache had been emptied.
   [[nodiscard]] Result<void> keep_everything();
   /// Empties the folder but for a new directory of this name, if any, and forgets blind spots.
   [[nodiscard]] Result<void> clear(const std::string& directory = {});

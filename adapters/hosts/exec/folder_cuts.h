@@ -48,6 +48,7 @@ class FolderCuts : public PowerLosable, public OwnsFolder {
   ~FolderCuts() override;
 
   void watch_file_calls(bool watches) override { folder_->watch_launches(watches); }
+  void keep_page_cache(bool keeps) override { folder_->keep_page_cache(keeps); }
   void aim_cut(Runtime& runtime) override;
   [[nodiscard]] std::vector<std::vector<std::uint32_t>> interrupting_cuts() const override;
   [[nodiscard]] Result<void> lose_power(std::string_view /*node*/, Runtime& runtime) final {

@@ -81,6 +81,7 @@ void ImageRecorder::add_cuts(DiskModel& disk, std::optional<std::uint32_t> file_
     const bool is_first = i == 0 && !kinds_.contains(FaultKind::kCrash);
     FolderImage left = is_first ? disk.after(cut, losses) : disk.alternative(cut, losses);
     const bool has_nothing_to_lose = i == 0 && losses.empty();
+    if (i == 0 && !is_first && !losses.empty()) cases_.back().unsynced = losses_text(losses);
     add(std::move(fault), text + ": " + losses_text(std::move(losses)), std::move(left));
     if (has_nothing_to_lose) break;
   }

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "checker/byte_keys.h"
 #include "checker/error_facts.h"
 #include "checker/judge/failure_cause.h"
 #include "checker/model/replicas.h"
@@ -179,6 +180,20 @@ bool keep_to_prefix(const StoreAccess& access, ApiTest& test) {
   return !sees_other_keys || access.is_alone;
 }
 
+/// In Python, all keys of a table with byte keys are bytes.
+void encode_keys(const TableOffer& offer, ApiTest& test) {
+  const auto encoded = [](const Datum& key) {
+    const bool is_bytes = has_raw_bytes(key.text()) || has_raw_bytes(key["$key"].text());
+    return is_bytes ? key : Datum::of_object({{"$encoded", key}});
+  };
+  const auto encode = [&](std::vector<TestCall>& calls) {
+    for (TestCall& call : calls) call.invocation = with_all_keys(call.invocation, offer, encoded);
+  };
+  std::ranges::for_each(test.stages, encode);
+  encode(test.probes);
+  encode(test.removals);
+}
+
 /// Makes `test` as careful with the store as its run was. False if a direct test cannot be.
 bool protect_store(const TableOffer& offer, ApiTest& test) {
   const StoreAccess access = StoreAccess::recorded_in(offer);
@@ -248,6 +263,7 @@ Attempt<ApiTest> direct_test_of(const ShrinkResult& shrunk, const ServedStore& s
     return needs("the model of the store's API");
   }
   if (!protect_store(offer, test)) return needs("a check that leaves out the keys of others");
+  if (store.language == "python" && offer.contract.has_byte_keys()) encode_keys(offer, test);
   return test;
 }
 

@@ -8,6 +8,7 @@
 #include <map>
 #include <utility>
 
+#include "checker/byte_keys.h"
 #include "harness/report/regression/test_source.h"
 
 namespace causalcheck {
@@ -182,13 +183,20 @@ class Writer {
     return string_literal(text, language_);
   }
 
+  [[nodiscard]] bool is_python_bytes(const Datum& datum) const {
+    return language_ == TestLanguage::kPython && has_raw_bytes(datum.text());
+  }
+
   std::string literal(const Datum& datum) {
     if (datum.is_null())
       return test_.is_plain && language_ == TestLanguage::kCpp ? "std::nullopt" : as(kNull);
     if (datum.is_boolean()) return as(datum.is_true() ? kTrue : kFalse);
     if (datum.is_number()) return as(kNumber, datum.json());
+    if (is_python_bytes(datum)) return 'b' + quoted(datum.text());
     if (datum.is_text()) return values_.of(datum.text());
     if (datum["$"] == "undefined") return as(kMissing);
+    if (!datum["$encoded"].is_null()) return "str.encode(" + literal(datum["$encoded"]) + ')';
+    if (is_python_bytes(datum["$key"])) return "prefix.encode() + " + literal(datum["$key"]);
     if (datum["$key"].is_text())
       return as(test_.is_plain ? kPlainKey : kKey, literal(datum["$key"]));
     if (datum["$bytes"].is_text()) return as(kBytes, literal(datum["$bytes"]));
@@ -204,7 +212,9 @@ class Writer {
 
   /// `datum` in the form that the test gives to results.
   std::string expected(const Datum& datum) {
-    return test_.contract.values == ValueType::kBytes ? as(kData, literal(datum)) : literal(datum);
+    const bool has_bytes =
+        test_.contract.values == ValueType::kBytes || test_.contract.has_byte_keys();
+    return has_bytes ? as(kData, literal(datum)) : literal(datum);
   }
 
   std::string arguments_of(const Invocation& call) {

@@ -5,7 +5,9 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 
+#include "checker/byte_keys.h"
 #include "checker/visible.h"
 
 namespace causalcheck {
@@ -25,6 +27,14 @@ std::uint32_t code_point_of(std::string_view sequence) {
 std::string ascii_of(std::string_view text, TestLanguage language, bool is_literal) {
   std::string out;
   while (!text.empty()) {
+    if (const std::optional<unsigned char> byte = byte_at_start(text)) {
+      text.remove_prefix(utf8_length(text));
+      // In C++ a digit would continue the escape.
+      const bool ends_literal = language == TestLanguage::kCpp && !text.empty() &&
+                                std::isxdigit(static_cast<unsigned char>(text.front())) != 0;
+      out += fmt::format("\\x{:02x}{}", *byte, ends_literal ? R"("")" : "");
+      continue;
+    }
     const std::size_t length = language == TestLanguage::kCpp ? 1 : utf8_length(text);
     const std::uint32_t point = length == 0 ? 0xFFFD : code_point_of(text.substr(0, length));
     if (point == '\n') {

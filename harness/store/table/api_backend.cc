@@ -183,10 +183,10 @@ class ApiBackend : public Backend, public OffersApi, public PrefixesKeys, public
     if (!store_->table().reference)
       return Error(ErrorCode::kRejected, "the table has no reference");
     const ApiTable model = store_->table().reference();
-    const auto apply = [&model](const Invocation& call) {
+    const auto apply = [&](const Invocation& call) {
       const auto* const function = function_for(model.verbs, call);
       if (function == nullptr) throw AdapterMisuse("the reference has no " + call.method());
-      return (*function)(call.arguments.items());
+      return store_->apply(*function, call.arguments);
     };
     auto at = static_cast<std::size_t>(state);
     std::vector<std::size_t> path;

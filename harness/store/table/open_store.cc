@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "checker/byte_keys.h"
 #include "checker/model/table_offer.h"
 #include "harness/run/schedule/steady_runtime.h"
 #include "harness/run/store_closing.h"
@@ -12,6 +13,7 @@
 #include "harness/store/table/plain_store.h"
 #include "harness/store/table/user_code.h"
 #include "harness/support/current_exception.h"
+#include "harness/workload/table/arguments.h"
 #include "harness/workload/table/network/network_offer.h"
 
 namespace causalcheck {
@@ -63,6 +65,7 @@ OpenApiStore::OpenApiStore(const MakeApiTable& make, std::map<std::string, std::
   has_revisions_ = table_->has_revisions && table_->connect != nullptr;
   const ContractTerms contract(table_->contract);
   has_concurrent_close_ = contract.has_concurrent_close;
+  has_byte_keys_ = contract.has_byte_keys() || (network_ && network_->first_store().has_byte_keys_);
   if (contract.has_stable_results) kept_.emplace();
   if (!table_->watches.empty() &&
       (contract.has_number_keys || contract.values != ValueType::kText)) {
@@ -75,6 +78,7 @@ OpenApiStore::OpenApiStore(std::shared_ptr<SessionTokens> tokens, const MakeApiT
       table_(std::make_shared<ApiTable>(make(*this))),
       is_thread_safe_(true),
       has_revisions_(table_->has_revisions),
+      has_byte_keys_(ContractTerms(table_->contract).has_byte_keys()),
       tokens_(std::move(tokens)) {}
 
 // The run has its verdict, and the next one another store.
@@ -140,9 +144,18 @@ Datum OpenApiStore::offer() const {
       {"stretches", "sequential"},
       {"bursts", Datum::of_boolean(true)},
       {"nests", Datum::of_boolean(true)},
+      {"byte_keys", Datum::of_boolean(true)},
   });
   const bool is_queue = function_for(table_->verbs, {ApiVerb::kDequeue}) != nullptr;
   return is_queue ? offer.with("drains", Datum::of_boolean(false)) : offer;
+}
+
+Datum OpenApiStore::for_store(const Datum& arguments) const {
+  return has_byte_keys_ ? with_texts(arguments, &to_raw_bytes) : arguments;
+}
+
+Datum OpenApiStore::for_harness(Datum result) const {
+  return has_byte_keys_ ? with_texts(result, &from_raw_bytes) : std::move(result);
 }
 
 ApiReply OpenApiStore::call(const Invocation& call, ClientId client) {
@@ -156,7 +169,11 @@ ApiReply OpenApiStore::call(const Invocation& call, ClientId client) {
   std::optional<Datum> result;
   const auto work = [&] {
     if (closes) close(client);
-    result = closes ? Datum() : perform(call, client);
+    result = closes ? Datum()
+             : has_byte_keys_
+                 ? perform({call.verb, call.way, for_store(call.arguments), call.on, call.handle},
+                           client)
+                 : perform(call, client);
   };
   std::optional<ApiReply> failure = kept_
                                         ? run_user_code([&] { kept_->during(call.method(), work); })
@@ -169,7 +186,7 @@ ApiReply OpenApiStore::call(const Invocation& call, ClientId client) {
     reply.status = ApiReply::Status::kOk;
     clock_.after_call(call.verb, *result, before);
     if (!row_of(call.verb).returns_nothing() || (has_revisions_ && call.verb == ApiVerb::kPut)) {
-      reply.result = *std::move(result);
+      reply.result = for_harness(*std::move(result));
     }
   }
   reply.called_ms = std::floor(called_ms);
@@ -192,7 +209,7 @@ void OpenApiStore::burst(std::span<ApiCall> calls) {
     const Invocation& made = calls[place].invocation;
     if (functions[place] == nullptr || !is_thread_safe_) return call(made, calls[place].client);
     ApiReply reply{ApiReply::Status::kOk};
-    const auto work = [&] { reply.result = (*functions[place])(made.arguments.items()); };
+    const auto work = [&] { reply.result = apply(*functions[place], made.arguments); };
     if (std::optional<ApiReply> failure = run_user_code(std::cref(work))) return *failure;
     if (row_of(made.verb).returns_nothing()) reply.result = {};
     return reply;
@@ -241,6 +258,7 @@ void OpenApiStore::take_late_result(const Invocation& call, ApiReply& reply) {
     reply.result = Datum::of_boolean(reply.result.number() != 0);
   }
   if (call.handle != 0 && !reply.result.is_null()) handles_[call.handle] = {nullptr, reply.result};
+  reply.result = for_harness(std::move(reply.result));
 }
 
 void OpenApiStore::close_connections() {

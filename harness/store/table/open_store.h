@@ -46,6 +46,11 @@ class OpenApiStore final : private ApiEnvironment {
   [[nodiscard]] ApiReply call(const Invocation& call, ClientId client = 0);
   /// Makes the calls of a burst, and fills in their replies and spans. No other call is open.
   void burst(std::span<ApiCall> calls);
+  /// Calls `function` with `arguments`, and converts byte keys on the way in and out.
+  [[nodiscard]] Datum apply(const std::function<Datum(const ApiTable::Arguments&)>& function,
+                            const Datum& arguments) const {
+    return for_harness(function(for_store(arguments).items()));
+  }
   /// Null unless the table is a set of nodes.
   [[nodiscard]] NodeNetwork* network() const { return network_.get(); }
 
@@ -66,6 +71,9 @@ class OpenApiStore final : private ApiEnvironment {
   [[nodiscard]] Datum draw(const std::string& name, const std::vector<Datum>& choices) override;
   [[nodiscard]] const std::string& folder() override;
   [[nodiscard]] double now_ms() const override;
+
+  [[nodiscard]] Datum for_store(const Datum& arguments) const;
+  [[nodiscard]] Datum for_harness(Datum result) const;
 
   /// None if the call is skipped.
   [[nodiscard]] std::optional<Datum> perform(const Invocation& call, ClientId client);
@@ -97,6 +105,7 @@ class OpenApiStore final : private ApiEnvironment {
   bool is_thread_safe_ = false;
   bool has_revisions_ = false;
   bool has_concurrent_close_ = false;
+  bool has_byte_keys_ = false;
   std::atomic<bool> is_closed_{false};
   std::optional<KeptResults> kept_{};
   QuietMutex in_turn_{};  // held during each call of a store that is not

@@ -17,7 +17,6 @@
 namespace causalcheck {
 namespace {
 
-constexpr FaultSet kCrashes{FaultKind::kCrash, FaultKind::kPowerLoss};
 // The images of one run get so long. A store that needs a new process for each sees a sample.
 constexpr std::chrono::seconds kImagesTime{1};
 // With a number of runs, what a seed finds should not depend on the load of the machine. So this
@@ -30,6 +29,7 @@ constexpr std::chrono::seconds kLifeTime{15};
 constexpr std::array<Time, kLifeScaleMax + 1> kBudgetOfScale{
     Time(), std::chrono::seconds(8), std::chrono::minutes(1), std::chrono::minutes(10)};
 constexpr std::size_t kContinuationsMax = 2;
+constexpr std::size_t kLossesAfterKillsMax = 3;
 // The first round of one in so many seeds takes its images from an old store.
 constexpr std::uint64_t kSeedsPerOldStore = 12;
 constexpr std::size_t kKeysOfAnOldStore = 500;
@@ -50,6 +50,11 @@ std::vector<std::vector<std::size_t>> cases_by_image(const std::vector<ImageCase
     std::swap(images[left - 1], images[draws.below(left)]);
   }
   return images;
+}
+
+std::string without_digits(std::string text) {
+  std::erase_if(text, [](char c) { return c >= '0' && c <= '9'; });
+  return text;
 }
 
 bool has_old_store(const PlanOptions& options, std::uint64_t seed) {
@@ -132,8 +137,9 @@ Result<FlawedCase> worst_case(const std::vector<ImageCase>& cases,
 KindOfRun FolderPlanner::kind_of(const PlanOptions& options, std::uint64_t seed) const {
   const bool takes_strings =
       table_.api == nullptr || TableOffer(table_.api->api_offer()).takes_cascade;
-  return kind_of_run(options, {.seed = seed},
-                     {.is_in_folder = true, .takes_strings = takes_strings});
+  return kind_of_run(
+      options, {.seed = seed},
+      {.is_in_folder = true, .takes_strings = takes_strings, .is_table = table_.api != nullptr});
 }
 
 bool FolderPlanner::skips_seed(const PlanOptions& options, std::uint64_t seed, Time budget) const {
@@ -158,7 +164,7 @@ bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
   const auto now = std::chrono::steady_clock::now();
   if (rounds_end_ > now) time_left_ = std::exchange(rounds_end_, now) - now;
   const KindOfRun kind = kind_of(options, plan.seed);
-  if (kind == KindOfRun::kCascade || kind == KindOfRun::kScript) return false;
+  if (kind == KindOfRun::kCascade || kind == KindOfRun::kScript || is_at_scale(kind)) return false;
   choose_menu(options, kind, plan);
   kinds_ = faults_of(options.faults) & kWithImages;
   if (kind == KindOfRun::kCrashImages) {
@@ -173,7 +179,7 @@ bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
     plain_menu_.pools.keys_max = kKeysOfAPlainImage;
     return begin_round(plan);
   }
-  const FaultSet of_errors = (kinds_ & kCrashes) | FaultSet{FaultKind::kIoError};
+  const FaultSet of_errors = (kinds_ & kCuts) | FaultSet{FaultKind::kIoError};
   draw_run(kind, kind == KindOfRun::kLife ? faults_of(plan.faults) & kFaultsOfFolder : of_errors,
            plan);
   if (kind != KindOfRun::kLife) return true;
@@ -212,7 +218,7 @@ void FolderPlanner::draw_run(KindOfRun kind, FaultSet faults, Plan& plan) {
 }
 
 FaultSet FolderPlanner::kinds_of_round() const {
-  return script_.only_reads() && !tour_ ? kinds_ : kinds_ & kCrashes;
+  return script_.only_reads() && !tour_ ? kinds_ : kinds_ & kCuts;
 }
 
 // A run of watches, for instance, may have too few writes.
@@ -260,7 +266,7 @@ bool FolderPlanner::begin_round(Plan& plan) {
   } else {
     plan.store = menu_->contract.is_owned ? StoreNeed::kDisposable : StoreNeed::kAny;
     // The images are judged by the claims of the run, and corruption would waive most of those.
-    if (!(armed & kCrashes).empty()) armed = armed & kCrashes;
+    if (!(armed & kCuts).empty()) armed = armed & kCuts;
     add_invariants(*menu_, script_.reads);
   }
   use_script(script_.whole(), armed, plan);
@@ -272,7 +278,7 @@ bool FolderPlanner::begin_round(Plan& plan) {
 bool FolderPlanner::begin_tour(Plan& plan) {
   const auto writes = [](const Invocation& method) { return row_of(method.verb).writes; };
   const bool has_rare_writes = !is_plain() && std::ranges::count_if(menu_->methods, writes) > 2;
-  if (!has_rare_writes || (kinds_ & kCrashes).empty()) return false;
+  if (!has_rare_writes || (kinds_ & kCuts).empty()) return false;
   if (!menu_has(*menu_, ApiVerb::kIncrement)) std::erase(tours_left_, Aim::Goal::kCounters);
   if (tours_left_.empty()) return false;
   tour_ = tours_left_.back();
@@ -369,6 +375,7 @@ Result<std::optional<std::size_t>> FolderPlanner::find_suspect(
   const auto began = std::chrono::steady_clock::now();
   std::size_t images_read = 0;
   bool may_be_closed = false;
+  std::vector<std::size_t> sound;  // the cases of the first round whose images have opened
   for (const auto& cases : cases_by_image(cases_, script_.calls.size(), plan.seed)) {
     const auto is_in_call = [&](std::size_t i) { return cases_[i].is_in_call; };
     if (tour_ && std::ranges::all_of(cases, is_in_call)) continue;
@@ -389,8 +396,7 @@ Result<std::optional<std::size_t>> FolderPlanner::find_suspect(
       const Result<ImageReading> reading = disk_.read_image(image, reads, in_new_process);
       if (reading.has_error()) return reading.error();
       may_be_closed = may_be_closed || in_new_process || reading->has_error;
-      if (!in_new_process) refusal = reading->refusal;
-      std::erase_if(refusal, [](char c) { return c >= '0' && c <= '9'; });
+      if (!in_new_process) refusal = without_digits(reading->refusal);
       if (known_refusals_.contains(refusal)) break;
       const Result<FlawedCase> flawed = worst_case(cases_, cases, *reading, judge);
       // The user's model needs an open store, which an earlier image may have taken away.
@@ -410,8 +416,31 @@ Result<std::optional<std::size_t>> FolderPlanner::find_suspect(
     if (round_ == 0 && !tour_ && is_torn && refusal.empty() &&
         continuations_.size() < kContinuationsMax)
       continuations_.push_back(script_.continued_after(cases_[cases.front()]));
+    if (round_ == 0 && !tour_ && refusal.empty())
+      sound.insert(sound.end(), cases.begin(), cases.end());
   }
+  add_power_losses_after_kills(sound, plan.seed,
+                               is_claimed(history.declared, Guarantee::kRealTime));
   return suspect;
+}
+
+// Most kills leave the same things unsynced, so each kind of loss gets a run before any gets two.
+void FolderPlanner::add_power_losses_after_kills(const std::vector<std::size_t>& cases,
+                                                 std::uint64_t seed, bool reads_bind) {
+  std::map<std::string, std::vector<std::size_t>> by_loss;
+  for (const std::size_t i : cases) {
+    if (!cases_[i].unsynced.empty()) by_loss[without_digits(cases_[i].unsynced)].push_back(i);
+  }
+  if (by_loss.empty()) return;
+  ShapeDraws draws(seed);
+  const std::size_t first = draws.below(by_loss.size());
+  const bool writes_first = draws.one_in(4) == reads_bind;
+  for (std::size_t i = 0; i < std::min(kLossesAfterKillsMax, 2 * by_loss.size()); ++i) {
+    const auto place = static_cast<std::ptrdiff_t>((first + i) % by_loss.size());
+    const ImageCase& kill = cases_[draws.pick(std::next(by_loss.begin(), place)->second)];
+    const bool writes = (i < by_loss.size()) == writes_first;
+    continuations_.push_back(writes ? script_.continued_after(kill) : script_.reread_after(kill));
+  }
 }
 
 void FolderPlanner::add_news(FaultTallies& tallies) {

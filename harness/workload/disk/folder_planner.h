@@ -26,7 +26,8 @@ namespace causalcheck {
 /// A long life makes the store old and full, and another kind has many I/O errors. A recorded
 /// run is short, and afterwards the store opens the folders that faults could have left at each of
 /// its file calls. That only finds suspects: the worst becomes an ordinary run, which the checkers
-/// judge. Without a suspect, a few torn folders become runs that write after the recovery.
+/// judge. Without a suspect, a few torn folders become runs that write after the recovery, and a
+/// few kills become runs in which a power loss follows it.
 class FolderPlanner {
  public:
   /// How many recorded runs a seed has.
@@ -74,6 +75,9 @@ class FolderPlanner {
 
   [[nodiscard]] Result<std::optional<std::size_t>> find_suspect(
       const Plan& plan, const History& history, const std::function<bool()>& is_stopped);
+  /// `reads_bind`: a value that was read may not vanish, so most runs need no write to show a loss.
+  void add_power_losses_after_kills(const std::vector<std::size_t>& cases, std::uint64_t seed,
+                                    bool reads_bind);
   [[nodiscard]] KindOfRun kind_of(const PlanOptions& options, std::uint64_t seed) const;
   [[nodiscard]] bool is_plain() const { return menu_ == &plain_menu_; }
   void choose_menu(const PlanOptions& options, KindOfRun kind, Plan& plan);

@@ -39,15 +39,6 @@ bool may_change_files(ApiVerb verb) {
          verb == kRollback;
 }
 
-/// Of the longest value that the store has taken, in bytes.
-std::size_t longest_value(const Pools& pools) {
-  std::size_t longest = 0;
-  for (const Datum& one : pools.unusual_values) {
-    longest = std::max({longest, one.text().size(), one["$bytes"].text().size() / 2});
-  }
-  return longest;
-}
-
 /// A get of each key, and one way to list or count them: an index may recover differently.
 void add_reads_of_map(const ApiMenu& menu, ShapeDraws& draws, ImageScript& script) {
   const auto get = std::ranges::find(menu.methods, ApiVerb::kGet, &Invocation::verb);
@@ -165,7 +156,19 @@ CallScript ImageScript::continued_after(const ImageCase& fault) const {
 
   const auto sync = std::ranges::find(calls, ApiVerb::kSync, verb_called_by);
   if (sync != calls.end()) more.push_back(*sync);
-  more.push_back({.kind = ScriptEntry::Kind::kFault, .faults = {{fault.kind}}});
+  more.push_back({.kind = ScriptEntry::Kind::kFault, .faults = {{FaultKind::kPowerLoss}}});
+  script.insert(script.end() - std::ssize(reads), more.begin(), more.end());
+  return script;
+}
+
+CallScript ImageScript::reread_after(const ImageCase& fault) const {
+  CallScript script = up_to(fault);
+  CallScript more;
+  for (ScriptEntry read : std::span(reads).first(reads.size() - strict_reads())) {
+    read.kind = ScriptEntry::Kind::kCall;  // those of a plain script are final reads
+    if (row_of(raised(read).verb).only_reads_map()) more.push_back(std::move(read));
+  }
+  more.push_back({.kind = ScriptEntry::Kind::kFault, .faults = {{FaultKind::kPowerLoss}}});
   script.insert(script.end() - std::ssize(reads), more.begin(), more.end());
   return script;
 }

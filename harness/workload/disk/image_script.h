@@ -25,9 +25,11 @@ struct ImageScript {
   [[nodiscard]] CallScript whole() const;
   /// The calls up to `fault`, that fault, and the reads.
   [[nodiscard]] CallScript up_to(const ImageCase& fault) const;
-  /// The same, with `later_write` and another fault before the reads. A recovery that leaves a torn
-  /// record in place reads well, and loses only what is written after it.
+  /// The same, with `later_write` and a power loss before the reads. A recovery that
+  /// leaves a torn record in place, or a file unsynced, reads well and loses only later writes.
   [[nodiscard]] CallScript continued_after(const ImageCase& fault) const;
+  /// The calls up to `fault`, that fault, reads, a power loss before any write, and reads.
+  [[nodiscard]] CallScript reread_after(const ImageCase& fault) const;
   /// How many of `reads`, the last ones, check expiry or call `invariant`. A store need not be
   /// sound after its files were damaged, so they do not follow a corruption.
   [[nodiscard]] std::size_t strict_reads() const;

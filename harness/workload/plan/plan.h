@@ -172,6 +172,9 @@ struct Plan {
   /// The rules under which a simulation recorded `choices`. A plan without choices follows
   /// kSimulationRules. Since 2, the script's faults hit storage calls, and the run has an ending.
   std::uint32_t simulation_rules = 1;
+  /// What a store in a folder has not synced stays so when its process ends, and a later power loss
+  /// can take it. That is so in any plan without choices; for older plans it becomes durable.
+  bool keeps_page_cache = false;
   bool operator==(const Plan&) const = default;
 };
 

@@ -141,6 +141,7 @@ Json shape_to_json(const Plan& plan) {
   }
   if (plan.records_calls && plan.script.empty()) json["records_calls"] = true;
   if (plan.interrupts_calls) json["interrupts_calls"] = true;
+  if (plan.keeps_page_cache) json["keeps_page_cache"] = true;
   if (plan.simulation_rules > 1) json["simulation_rules"] = plan.simulation_rules;
   if (!plan.script.empty()) {
     for (const ScriptEntry& entry : plan.script)
@@ -245,6 +246,7 @@ void read_members(JsonMembers<> json, LoadedPlan& loaded) {
   json["environment"].read(plan.environment);
   plan.records_calls = json["records_calls"].flag();
   plan.interrupts_calls = json["interrupts_calls"].flag();
+  plan.keeps_page_cache = json["keeps_page_cache"].flag();
   if (const JsonNode rules = json["simulation_rules"])
     plan.simulation_rules = static_cast<std::uint32_t>(rules.number(1, kSimulationRules));
   json["tries"].read(plan.tries);

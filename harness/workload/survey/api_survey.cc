@@ -12,7 +12,9 @@
 #include "checker/visible.h"
 #include "harness/run/decided_calls.h"
 #include "harness/workload/plan/aim.h"
+#include "harness/workload/plan/script_rules.h"
 #include "harness/workload/survey/checked_trials.h"
+#include "harness/workload/survey/large_values.h"
 #include "harness/workload/survey/network_pace.h"
 #include "harness/workload/table/gap_table.h"
 #include "harness/workload/table/option_draws.h"
@@ -102,6 +104,7 @@ ApiPlanner::Surveyed& ApiPlanner::surveyed(const Plan& like, const Options& opti
   offer.nests_handles = offer_.nests_handles;
   offer.checks_events = offer_.checks_events;
   offer.has_storage_calls = offer_.has_storage_calls;
+  offer.takes_byte_keys = offer_.takes_byte_keys;
   offer.needs_cascades = offer_.needs_cascades;
   if (offer.network)
     offer.json = offer.json.with("network",
@@ -150,9 +153,20 @@ void ApiPlanner::note_bound(Surveyed& store) {
 void ApiPlanner::draw_script(const PlanOptions& options, Plan& plan, KindOfRun kind) {
   draw_options(offer_, plan, kind);
   Surveyed& store = surveyed(plan, plan.options);
+  if (is_at_scale(kind) && !can_scale(kind, store.menu)) kind = KindOfRun::kScript;
   if (!store.capacity) return static_cast<void>(draw_api_script(options, store.menu, plan, kind));
   const Plan empty = plan;
   const std::size_t keys = draw_api_script(options, store.menu, plan, kind);
+  if (kind == KindOfRun::kSizes &&
+      drop_refused_sizes(store.menu, trial_plan(plan, plan.options), trials_, plan.script)) {
+    news_.push_back(&store.menu);
+    plan.events = static_cast<std::uint32_t>(plan.script.size());
+    plan.faults = names_of(faults_in(plan.script));
+  }
+  if (plan.script.empty()) {
+    plan = empty;
+    return draw_script(options, plan, KindOfRun::kScript);
+  }
   if (++scripts_ >= (postpones_fill_ ? kScriptsBeforePostponedFill : kScriptsBeforeFill))
     store.capacity->finish();
   if (!store.capacity->has_room_for(keys)) {
@@ -175,15 +189,19 @@ const ApiMenu& ApiPlanner::draw_menu(const PlanOptions& options, Plan& plan, Kin
   return whole_menu(surveyed(plan, plan.options));
 }
 
-std::string ApiPlanner::complete(const PlanOptions& options, Plan& plan) {
+KindOfRun ApiPlanner::kind_of(const PlanOptions& options, const Plan& plan) {
   variety_ = options.variety.value_or(Variety{});
   const ApiMenu& usual = surveyed(plan, {}).menu;
-  if (!fits_cascade_values(usual.pools, plan.workload.filler_bytes)) plan.workload.filler_bytes = 0;
   // A store for short values gets a cascade only for what no script can test.
   const bool may_cascade = fits_cascade_values(usual.pools, 0) || aim_of(plan.seed);
   const StoreTraits store{.takes_strings = usual.offer.takes_cascade && may_cascade,
                           .table = &usual};
-  const KindOfRun kind = kind_of_run(options, plan, store);
+  return kind_of_run(options, plan, store);
+}
+
+std::string ApiPlanner::complete(const PlanOptions& options, KindOfRun kind, Plan& plan) {
+  if (!fits_cascade_values(surveyed(plan, {}).menu.pools, plan.workload.filler_bytes))
+    plan.workload.filler_bytes = 0;
   if (kind != KindOfRun::kCascade) draw_script(options, plan, kind);
   std::vector<TrialFinding>& findings = trials_.findings;
   if (findings.empty()) return {};

@@ -33,9 +33,16 @@ class ApiPlanner {
   /// As RunnerOptions::is_late, for the runner of the trials.
   [[nodiscard]] bool is_trial_late() const { return trials_.may_stop && trials_.is_late(); }
 
+  /// Whether the store may exit or hang in the current trial.
+  [[nodiscard]] bool may_trial_fail() const { return trials_.may_fail; }
+  /// A trial in a simulation has taken so many steps.
+  void note_steps(std::uint64_t steps) { trials_.steps = steps; }
+
+  /// The kind of run that `complete` has to get for `plan`.
+  [[nodiscard]] KindOfRun kind_of(const PlanOptions& options, const Plan& plan);
   /// Gives `plan`, which draw_plan made, options and a script, unless it stays a cascade. If a
   /// trial went wrong, `plan` gets its calls instead, and its sentence is returned.
-  [[nodiscard]] std::string complete(const PlanOptions& options, Plan& plan);
+  [[nodiscard]] std::string complete(const PlanOptions& options, KindOfRun kind, Plan& plan);
   /// Gives `plan` options, and returns their menu.
   [[nodiscard]] const ApiMenu& draw_menu(const PlanOptions& options, Plan& plan, KindOfRun kind);
   /// Adds the methods and limits that were met since the last call.

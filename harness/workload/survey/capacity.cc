@@ -17,13 +17,13 @@ constexpr std::size_t kRoomOfAKey = 4;
 constexpr std::size_t kKeptLeast = 64;  // a run has up to 16 keys in each of its namespaces
 constexpr std::size_t kMoreKeys = 8000;
 
+}  // namespace
+
 bool may_hide_capacity(const ApiMenu& menu) {
   const model::Contract& contract = menu.contract;
   return !contract.evicts && contract.says_it_evicts != false && !contract.capacity &&
          !contract.is_in_folder && !contract.is_persistent;
 }
-
-}  // namespace
 
 CapacitySurvey::CapacitySurvey(const ApiMenu& menu, const Variety& variety, Plan empty,
                                Trials& trials)

@@ -7,6 +7,9 @@
 
 namespace causalcheck {
 
+/// Whether the store may be a cache although it does not say so.
+[[nodiscard]] bool may_hide_capacity(const ApiMenu& menu);
+
 /// Finds out whether a store that declares no capacity is a cache. That takes thousands of calls,
 /// so it goes only as far as the runs so far need.
 class CapacitySurvey {

@@ -205,32 +205,39 @@ void survey_handles(ApiMenu& menu, const Plan& empty, Trials& trials) {
 }
 
 void try_all_reads(const ApiMenu& menu, const Variety& variety, const Plan& empty, Trials& trials) {
-  if (trials.is_late() || !trials.findings.empty()) return;
   TrialScript script(menu, empty, trials);
+  const auto try_reads = [&](const std::function<void(TourDraws&)>& write) {
+    if (trials.is_late() || !trials.findings.empty()) return;
+    const auto write_if_needed = [&](TourDraws& tour) {
+      const auto reads = [&tour](const Invocation& method) { return tour.is_further_read(method); };
+      if (std::ranges::any_of(menu.methods, reads)) write(tour);
+    };
+    check_tour(run_tour(menu, script, TrialScript::Length::kShort, write_if_needed), script,
+               trials);
+  };
   const std::vector<KeyFamily>& families = menu.pools.families;
-  const History* const history =
-      run_tour(menu, script, TrialScript::Length::kShort, [&](TourDraws& tour) {
-        const auto reads = [&tour](const Invocation& method) {
-          return tour.is_further_read(method);
-        };
-        if (std::ranges::none_of(menu.methods, reads)) return;
-        // The moves of a cursor need a row on each side.
-        const std::vector<Datum>& plain = families.front().keys;
-        if (menu_has(menu, ApiVerb::kCursor) && plain.size() > 2)
-          tour.add_reads_of({plain[1], plain[0], plain[2]}, {});
-        for (const Datum& value : menu.pools.unusual_values) {
-          if (variety.values && !value.is_null())
-            tour.add_reads_of({families.front().keys.front()}, value);
-        }
-        for (std::size_t i = 1; variety.keys && i < families.size(); ++i) {
-          // Some verbs get only the first key.
-          std::vector<Datum> keys = families[i].keys;
-          std::stable_partition(keys.begin(), keys.end(),
-                                [](const Datum& key) { return !is_plain(key); });
-          tour.add_reads_of(keys, {});
-        }
-      });
-  check_tour(history, script, trials);
+  // Raw bytes sort otherwise among the characters of other families than their stand-ins do.
+  const auto add_families = [&](TourDraws& tour, bool are_bytes) {
+    for (std::size_t i = 1; variety.keys && i < families.size(); ++i) {
+      if ((families[i].name == "bytes") != are_bytes) continue;
+      // Some verbs get only the first key.
+      std::vector<Datum> keys = families[i].keys;
+      std::stable_partition(keys.begin(), keys.end(),
+                            [](const Datum& key) { return !is_plain(key); });
+      tour.add_reads_of(keys, {});
+    }
+  };
+  try_reads([&](TourDraws& tour) {
+    // The moves of a cursor need a row on each side.
+    const std::vector<Datum>& plain = families.front().keys;
+    if (menu_has(menu, ApiVerb::kCursor) && plain.size() > 2)
+      tour.add_reads_of({plain[1], plain[0], plain[2]}, {});
+    for (const Datum& value : menu.pools.unusual_values) {
+      if (variety.values && !value.is_null()) tour.add_reads_of({plain.front()}, value);
+    }
+    add_families(tour, false);
+  });
+  try_reads([&](TourDraws& tour) { add_families(tour, true); });
 }
 
 }  // namespace causalcheck

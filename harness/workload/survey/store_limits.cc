@@ -299,8 +299,9 @@ class Survey : TrialScript {
         const bool is_harmless = is_unchanged && calls[put + 2].reply.is_ok();
         if (!is_refused_put(calls[put]) || !(is_harmless || is_untried(calls[put + 2]))) continue;
         const Datum& value = calls[put].invocation.arguments.at(1);
-        leave_out(value.json().size() > kShortValueMax ? Gap::kLongValues : Gap::kUnusualValues,
-                  calls[put]);
+        const bool is_long = value.json().size() > kShortValueMax;
+        leave_out(is_long ? Gap::kLongValues : Gap::kUnusualValues, calls[put]);
+        if (is_long) pools_.has_huge_values = false;
         std::erase(pools_.unusual_values, value);
       }
     });

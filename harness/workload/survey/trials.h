@@ -27,6 +27,8 @@ struct Trials {
   ApiTrial run{};
   std::function<bool()> is_time_spent{};  // null if they have no budget
   bool may_stop = false;                  // the current run may end when it is
+  bool may_fail = false;                  // nothing in the current run counts against the store
+  std::uint64_t steps = 0;                // of the last run, in a simulation
   std::vector<TrialFinding> findings{};
 
   [[nodiscard]] bool is_late() const { return is_time_spent && is_time_spent(); }

@@ -97,6 +97,14 @@ ApiMenu menu_of(TableOffer offer, const Declaration& declared, Pools pools) {
                  : R"(declare eviction: "lru" or "fifo", if the cache promises either)");
   }
   add_unreachable_promises(menu);
+  const auto orders_keys = [](const Invocation& method) {
+    return row_of(method.verb).takes(ApiArgument::kPrefix) ||
+           is_range(row_of(method.verb).argument());
+  };
+  if (menu.offer.takes_byte_keys && menu.contract.has_default_keys() &&
+      std::ranges::any_of(menu.methods, orders_keys)) {
+    note_gap(menu.pools.left_out, Gap::kByteKeys);
+  }
   if (const auto workload = maelstrom_workload(menu.offer); workload && workload->has_requests()) {
     note_gaps_of_requests(*workload, menu.pools.left_out);
     return menu;

@@ -23,6 +23,7 @@
 #include "harness/workload/table/method_draws.h"
 #include "harness/workload/table/network/network_draws.h"
 #include "harness/workload/table/network/node_draws.h"
+#include "harness/workload/table/scale_draws.h"
 #include "harness/workload/table/small_draws.h"
 #include "harness/workload/table/tour_draws.h"
 #include "harness/workload/table/watch_draws.h"
@@ -107,6 +108,7 @@ class ApiScriptMaker {
       add_life(parts(), variety_);
       return add_final_reads();
     }
+    if (is_at_scale(wanted)) return add_run_at_scale(wanted, parts());
     if (wanted == kBurst && has_bursts(menu_) && can_overlap()) return add_bursts(parts());
     switch (kind_of_script(menu_, plan_, faults_.is_calm() && network_faults_.empty(), draws_)) {
       case kMap:
@@ -570,6 +572,9 @@ std::size_t draw_api_script(const PlanOptions& options, const ApiMenu& menu, Pla
       ShapeDraws(plan.seed).one_in(4))
     plan.faults.clear();
   if (kind == KindOfRun::kBurst) plan.faults.clear();
+  if (is_at_scale(kind))
+    plan.faults =
+        names_of(faults_of(options.faults) & (menu.contract.is_in_folder ? kCuts : FaultSet()));
   plan.workload = {};
   plan.strategy = {};
   plan.clock_offsets_ms.clear();

@@ -44,16 +44,12 @@ Datum one_of_many(const KeyFamily& family, std::size_t number) {
     for (; number > 0; number = (number - 1) / 3) text += static_cast<char>('a' + (number - 1) % 3);
     return text;
   }
-  if (!family.may_differ && family.name != "binary") return {};
+  if (!family.may_differ && family.name != "binary" && family.name != "bytes") return {};
   const std::string& like = family.keys[number % family.keys.size()].text();
   if (family.name != "long") return like + std::to_string(number);
   text = 'k' + std::to_string(number);
   text.resize(std::max(text.size(), like.size()), 'a');
   return text;
-}
-
-std::size_t bytes_in(const Datum& value) {
-  return value.text().size() + value["$bytes"].text().size() / 2;
 }
 
 }  // namespace
@@ -106,22 +102,16 @@ void ArgumentDraws::vary_values() {
   }
   if (!sizes_.one_in(keys_.size() > kFewKeysMax ? 8 : 16)) return;
   large_bytes_ =
-      std::min<std::size_t>({longest_value_taken(), sizes_.one_of<4>({400, 2000, 6000, 30'000}),
+      std::min<std::size_t>({longest_value(pools_), sizes_.one_of<4>({400, 2000, 6000, 30'000}),
                              kLargeBytesOfARun / (2 * keys_.size() + 1)});
   if (large_bytes_ >= kLargeBytesMin) large_values_left_ = kLargeBytesOfARun / large_bytes_;
 }
 
 std::size_t ArgumentDraws::use_long_values(std::size_t bytes) {
-  large_bytes_ = std::min(bytes, longest_value_taken());
+  large_bytes_ = std::min(bytes, longest_value(pools_));
   large_values_left_ = large_bytes_ >= kLargeBytesMin ? SIZE_MAX : 0;
   has_random_filler_ = true;
   return large_bytes_;
-}
-
-std::size_t ArgumentDraws::longest_value_taken() const {
-  std::size_t taken = 0;
-  for (const Datum& one : pools_.unusual_values) taken = std::max(taken, bytes_in(one));
-  return taken;
 }
 
 Datum ArgumentDraws::large_value() {

@@ -71,7 +71,6 @@ class ArgumentDraws {
  private:
   [[nodiscard]] Datum argument(ApiArgument kind, const std::vector<Datum>& before);
   [[nodiscard]] Datum written_value(const Datum& to);
-  [[nodiscard]] std::size_t longest_value_taken() const;
   [[nodiscard]] Datum large_value();
   [[nodiscard]] Datum bound();
   [[nodiscard]] Datum prefix();

@@ -15,7 +15,6 @@
 namespace causalcheck {
 namespace {
 
-constexpr FaultSet kCuts{FaultKind::kCrash, FaultKind::kPowerLoss};
 constexpr FaultSet kOnlyOfWrites{FaultKind::kLateRequest, FaultKind::kDuplicate};
 constexpr std::uint32_t kDrawsOfACut = 32;
 constexpr std::size_t kKeysReadBackMax = 48;
@@ -114,7 +113,16 @@ void FaultDraws::after_call() {
     is_alone = kCuts.contains(kind) && draws_.one_in(2);
   }
   add(kind, is_alone);
-  if (kFaultsOfFolder.contains(kind)) read_back();
+  if (!kFaultsOfFolder.contains(kind)) return;
+  const std::size_t unread = read_back_;
+  read_back();
+  // The next write would sync what the kill has left in the page cache.
+  if (kind == FaultKind::kCrash && is_of_disk && !is_alone &&
+      short_.contains(FaultKind::kPowerLoss) && draws_.one_in(2)) {
+    add(FaultKind::kPowerLoss, true);
+    read_back_ = unread;
+    read_back();
+  }
 }
 
 void FaultDraws::after_transaction(std::size_t first) {
@@ -135,6 +143,12 @@ void FaultDraws::add_sync() {
   ScriptEntry sync{.verb = Verb::kInvoke, .invocation = draws_.pick(ways)};
   sync.client = plan_.script.back().client;
   plan_.script.push_back(std::move(sync));
+}
+
+bool FaultDraws::add_cut() {
+  const FaultSet cuts = short_ & kCuts;
+  if (!cuts.empty()) add(cuts.nth(draws_.below(cuts.size())), true);
+  return !cuts.empty();
 }
 
 void FaultDraws::add_last_cut() {

@@ -10,6 +10,8 @@
 
 namespace causalcheck {
 
+inline constexpr FaultSet kCuts{FaultKind::kCrash, FaultKind::kPowerLoss};
+
 /// Adds faults of the kinds that a plan has armed to a script whose calls somebody else adds.
 class FaultDraws {
  public:
@@ -37,7 +39,9 @@ class FaultDraws {
   [[nodiscard]] bool allows_transaction() const { return !has_long_faults() && !has_late_request_; }
   /// Sometimes gives a call of the transaction that begins at the entry `first` a disk fault.
   void after_transaction(std::size_t first);
-  /// A crash or power loss before the last reads.
+  /// A crash or power loss between two calls. False if the plan has armed neither.
+  [[nodiscard]] bool add_cut();
+  /// The same before the last reads, of which it adds some.
   void add_last_cut();
   /// Damages a file, if the plan has armed that. Only the calls after ApiVerb::kSettle meet it.
   [[nodiscard]] bool add_corruption();

@@ -50,6 +50,8 @@ enum class Gap : std::uint8_t {
   // The rest are hints: the store does not promise them, or the chosen mode cannot reach them.
   kUnprefixedKeys,
   kPathKeys,
+  kByteKeys,
+  kLargeValues,
   kSharedRead,
   kOtherVerbsOfHandle,
   kRemovalOfOperations,

@@ -176,6 +176,11 @@ Attempt<void> validate_offer(const Datum& json) {
     return Refusal::because(R"(the contract's durability is "sync", so the table needs sync)");
   }
   if (const Attempt<void> valid = validate_contract(json["contract"]); !valid) return valid;
+  if (offer.contract.has_byte_keys() && !offer.takes_byte_keys) {
+    return Refusal::because(
+        "the contract's keys list the family bytes, but this table's keys are text; remove it. "
+        "Byte keys need the current library for C++, Go, Python, or Rust without text()");
+  }
   return validate_network(offer);
 }
 

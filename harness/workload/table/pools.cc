@@ -4,6 +4,8 @@
 #include <cmath>
 #include <string_view>
 
+#include "checker/byte_keys.h"
+
 namespace causalcheck {
 namespace {
 
@@ -38,6 +40,17 @@ std::vector<Datum> unusual_json() {
                          Datum::of_object({{"a", Datum::of_object({{"b", one}})}, {"c", Datum()}}),
                          Datum::of_object({{"value", one}}), Datum::of_object({{"length", one}})});
   return all;
+}
+
+// The end of a prefix is hard to compute after 0xFF, and a signed comparison puts 0x80 first.
+std::vector<Datum> byte_keys() {
+  std::vector<Datum> keys;
+  for (const char* const key :
+       {"a", "a\x7f", "a\x80", "a\xfe", "a\xfe\xff", "a\xff", "a\xffz", "a\xff\xff", "b", "\x80",
+        "\x80\x80", "\xfe", "\xff", "\xff\xff", "\xff\xffz"}) {
+    keys.emplace_back(from_raw_bytes(key));
+  }
+  return keys;
 }
 
 /// Nodes copy each argument into many messages, so none is large. The families of keys in which
@@ -84,6 +97,7 @@ const std::vector<KeyFamily>& key_families() {
       {"binary",
        {"a", std::string("a\0", 2), std::string("a\0\0", 3), std::string("a\0b", 3),
         std::string(1, '\0'), "\x01", "a\n", "\x7f", "\u07ff"}},
+      {"bytes", byte_keys()},
   };
   return kFamilies;
 }
@@ -93,7 +107,8 @@ Pools pools_for(const TableOffer& offer) {
   const Datum& named = contract.key_families;
   Pools pools{.moves_clock = offer.moves_clock};
   for (const KeyFamily& family : key_families()) {
-    const bool is_default = named.is_null() && family.name != "empty" && family.name != "binary";
+    const bool is_default = named.is_null() && family.name != "empty" && family.name != "binary" &&
+                            family.name != "bytes";
     if (is_default || family.name == "plain" || named.lists(family.name)) {
       pools.families.push_back(family);
     }
@@ -123,6 +138,16 @@ Pools pools_for(const TableOffer& offer) {
   if (contract.stores_null) values.insert(values.end(), 3, Datum());
   if (offer.network) fit_to_nodes(contract, pools);
   return pools;
+}
+
+std::size_t bytes_in(const Datum& value) {
+  return value.text().size() + value["$bytes"].text().size() / 2;
+}
+
+std::size_t longest_value(const Pools& pools) {
+  std::size_t longest = 0;
+  for (const Datum& one : pools.unusual_values) longest = std::max(longest, bytes_in(one));
+  return longest;
 }
 
 ValueType type_of(const Datum& value) {

@@ -34,7 +34,8 @@ struct Pools {
   bool has_inverted_ranges = true;  // whose lower bound is above the upper one
   bool puts_counters = true;        // a number that was put can be incremented
   bool moves_clock = false;
-  bool has_long_ttls = true;  // of more than 2^31 milliseconds
+  bool has_long_ttls = true;    // of more than 2^31 milliseconds
+  bool has_huge_values = true;  // longer than `unusual_values`, up to more than 1 MiB
   std::size_t keys_max = kManyKeysMax;
   /// The arguments of puts that the store rejects. They make a step of a transaction fail.
   std::vector<Datum> rejected_puts{};
@@ -44,6 +45,11 @@ struct Pools {
 
 /// All that the contract of `offer` allows.
 [[nodiscard]] Pools pools_for(const TableOffer& offer);
+
+/// Of a text or of bytes; otherwise 0.
+[[nodiscard]] std::size_t bytes_in(const Datum& value);
+/// The bytes of the longest value that the store has taken.
+[[nodiscard]] std::size_t longest_value(const Pools& pools);
 
 /// Never ValueType::kJson.
 [[nodiscard]] ValueType type_of(const Datum& value);

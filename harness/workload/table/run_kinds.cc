@@ -39,6 +39,14 @@ bool has_virtual_network(const StoreTraits& store) {
          !store.table->offer.network->is_real_time;
 }
 
+/// Each kind at scale gets one in so many seeds. The numbers are odd, so that all other kinds give
+/// up some. A simulation, or a store whose process is killed, has time for only a few dozen.
+std::uint64_t seeds_per_scale(FaultSet faults, const StoreTraits& store) {
+  if (store.table != nullptr && store.table->offer.has_storage_calls) return 15;
+  if (store.table != nullptr && !menu_has(*store.table, ApiVerb::kReopen)) return 255;
+  return (faults & kFaultsOfFolder).empty() ? 29 : 15;
+}
+
 struct ScriptShare {
   KindOfRun kind{};
   bool applies = false;
@@ -114,7 +122,17 @@ KindOfRun kind_of_run(const PlanOptions& options, const Plan& plan, const StoreT
       store.table == nullptr || store.table->offer.needs_cascades || options.workload;
   const bool contends = is_varied && variety.events && !plan.long_fault && store.table != nullptr &&
                         has_bursts(*store.table);
-  const std::array<Share, 6> shares{{
+  const auto at_scale = [&](KindOfRun kind, std::uint64_t first_seed) {
+    const bool is_wanted = is_varied && variety.events && !plan.long_fault &&
+                           (variety.values || kind == KindOfRun::kGenerations);
+    return Share{
+        kind, seeds_per_scale(faults, store), first_seed,
+        is_wanted && (store.table != nullptr ? can_scale(kind, *store.table) : store.is_table)};
+  };
+  const std::array<Share, 9> shares{{
+      at_scale(KindOfRun::kGenerations, 69),
+      at_scale(KindOfRun::kBlockEnds, 70),
+      at_scale(KindOfRun::kSizes, 71),
       {KindOfRun::kCrashImages, 4, 4, on_disk && !(faults & kWithImages).empty()},
       {KindOfRun::kIoErrors, 4, 3, on_disk && faults.contains(FaultKind::kIoError)},
       {KindOfRun::kLife, kSeedsPerLife, 6, on_disk && variety.events},
@@ -131,6 +149,23 @@ KindOfRun kind_of_run(const PlanOptions& options, const Plan& plan, const StoreT
     }
   }
   return KindOfRun::kScript;
+}
+
+bool can_scale(KindOfRun kind, const ApiMenu& menu) {
+  if (menu.offer.network || !menu_has(menu, ApiVerb::kPut) || !menu_has(menu, ApiVerb::kGet))
+    return false;
+  if (kind == KindOfRun::kGenerations)
+    return menu_has(menu, ApiVerb::kReopen) || menu.offer.has_storage_calls;
+  // Large values could fill the store of a user, and a cache may count bytes.
+  const model::Contract& contract = menu.contract;
+  if (!contract.is_owned || contract.evicts || contract.capacity ||
+      longest_value(menu.pools) < 4096)
+    return false;
+  return has_blocks(menu) || (kind == KindOfRun::kSizes && menu.pools.has_huge_values);
+}
+
+bool has_blocks(const ApiMenu& menu) {
+  return menu_has(menu, ApiVerb::kReopen) && !menu.offer.has_storage_calls;
 }
 
 bool is_synchronous(const TableOffer& offer) {

@@ -21,6 +21,9 @@ enum class KindOfRun : std::uint8_t {
   kLife,          // one store that is filled, drained and rewritten
   kBurst,         // clients repeat conflicting calls in tight loops
   kSmallProgram,  // one call of a simulation is held at a gate
+  kGenerations,   // more than 100 reopenings or commits, one after another
+  kBlockEnds,     // short records lie across the ends of blocks
+  kSizes,         // values of about a block, and one of over 1 MiB
   kCascade,
   kScript,  // of a table's verbs: one of the kinds below
   kMap,
@@ -34,11 +37,17 @@ enum class KindOfRun : std::uint8_t {
   kSet,      // each key is put once
 };
 
+constexpr bool is_at_scale(KindOfRun kind) {
+  using enum KindOfRun;
+  return kind == kGenerations || kind == kBlockEnds || kind == kSizes;
+}
+
 /// What decides which kinds of run a store can have.
 struct StoreTraits {
   bool is_in_folder = false;
   bool takes_strings = true;       // it has put and get of strings
   const ApiMenu* table = nullptr;  // with default options
+  bool is_table = false;           // without `table`: it may have runs at scale
 };
 
 /// Chooses the kind of run for `plan`, as draw_plan made it.
@@ -52,6 +61,11 @@ struct StoreTraits {
 
 /// Whether `menu` and `plan` have what a script of this kind needs.
 [[nodiscard]] bool can_run(KindOfRun kind, const ApiMenu& menu, const Plan& plan);
+
+/// The same for a kind at scale.
+[[nodiscard]] bool can_scale(KindOfRun kind, const ApiMenu& menu);
+/// Whether the store may lay its records out in blocks, and reads them again after a restart.
+[[nodiscard]] bool has_blocks(const ApiMenu& menu);
 
 /// Whether few of a table's calls can overlap in its store.
 [[nodiscard]] bool is_synchronous(const TableOffer& offer);

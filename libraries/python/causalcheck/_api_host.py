@@ -57,7 +57,7 @@ class NodeStore(OpenStore):
         super().__init__(table, lambda: table, life.network.caller, "")
         self.loop, self.tokens = life.loop, life.network.tokens
         self.connects = bool(table.get("connect"))
-        self.direct = () if self.connects or self.encoder.has_bytes else ("get", "put")  # a short cut for most calls
+        self.direct = () if self.connects or self.encoder.has_bytes or self.encoder.has_byte_keys else ("get", "put")  # a short cut for most calls
         self.turns: defaultdict[str, asyncio.Lock] = defaultdict(asyncio.Lock)  # by client
 
     def call(self, client: str, method: str, returns: str, arguments: list[Any], on: Any = None, handle: int = 0) -> Coroutine[Any, Any, Any]:

@@ -6,6 +6,7 @@ import pickle
 from collections.abc import Callable
 from typing import Any
 
+from ._api_keys import with_byte_keys
 from ._api_store import OpenStore, Table, with_bytes
 
 _MAP_STEPS: dict[str, Callable[..., object]] = {
@@ -62,6 +63,8 @@ class OwnModel:
     def apply(self, state: Any, call: list[Any]) -> object:
         verb, _, way = call[1].partition(".")
         name, arguments = way if verb == "operation" else verb, with_bytes(call[3])
+        if self.store.encoder.has_byte_keys:
+            arguments = with_byte_keys(self.table, call[1], arguments)
         if self.reference:
             return self.store.awaited((state[name] if type(state) is dict else getattr(state, name))(*arguments))
         return (self.table["operations"][name]["model"] if verb == "operation" else _MAP_STEPS[name])(state, *arguments)

@@ -15,6 +15,7 @@ from . import _Caller, _connect_arguments, _gathered, _is_awaitable, _Json
 from ._api_burst import Problem, burst
 from ._api_errors import AdapterError, Outcomes, problem_of, take_unhandled, unhandled
 from ._api_kept import KeptResults
+from ._api_keys import has_byte_keys, key_as_text, with_byte_keys
 from ._api_watch import Watch
 
 Table = Mapping[str, Any]
@@ -124,6 +125,7 @@ class Encoder:
 
     def __init__(self, contract: Table) -> None:
         self.has_bytes = contract.get("values") == "bytes"
+        self.has_byte_keys = has_byte_keys(contract)
         self.absent = _UNDEFINED if contract.get("stores_null") else None
 
     def value(self, value: Any, depth: int = 0) -> Any:
@@ -134,7 +136,7 @@ class Encoder:
         if isinstance(value, float):
             return value if math.isfinite(value) else {"$": repr(value)}
         if isinstance(value, (bytes, bytearray, memoryview)):
-            return {"$bytes": bytes(value).hex()} if self.has_bytes else str(value, "utf-8", "replace")
+            return {"$bytes": bytes(value).hex()} if self.has_bytes else self.row(value)
         if isinstance(value, Mapping) and depth < _DEPTH_MAX:
             return {str(name): self.value(one, depth + 1) for name, one in value.items()}
         if isinstance(value, (list, tuple)) and depth < _DEPTH_MAX:
@@ -145,7 +147,9 @@ class Encoder:
         """A key, or a (key, value) pair. Keys are text even where values are bytes."""
         if isinstance(row, (list, tuple)):
             return [self.row(row[0]), self.value(row[1])]
-        return str(row, "utf-8", "replace") if isinstance(row, (bytes, bytearray, memoryview)) else self.value(row)
+        if isinstance(row, (bytes, bytearray, memoryview)):
+            return key_as_text(row) if self.has_byte_keys else str(row, "utf-8", "replace")
+        return self.value(row)
 
     def rows(self, method: str, items: Any) -> list[Any]:
         if not isinstance(items, Iterable) or isinstance(items, (str, bytes)):
@@ -269,6 +273,8 @@ class OpenStore:
     async def call(self, client: str, method: str, returns: str, arguments: list[Any], on: Any = None, handle: int = 0) -> Any:
         if self.encoder.has_bytes:
             arguments = with_bytes(arguments)
+        if self.encoder.has_byte_keys:
+            arguments = with_byte_keys(self.table, method, arguments)
         if on in self.watches:
             return await self.call_watch(self.watches[on], method, arguments)
         if _parts(method)[0] in ("watch", "watch_prefix"):

@@ -9,6 +9,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
 from . import _is_awaitable, _Json
+from ._api_keys import keys_as_bytes
 
 if TYPE_CHECKING:
     import asyncio
@@ -83,7 +84,7 @@ class Watch:
             self.reads.discard(done)
 
         with contextlib.suppress(Exception):
-            found: Any = get(event["key"])
+            found: Any = get(keys_as_bytes(event["key"]) if self.store.encoder.has_byte_keys else event["key"])
             if _is_awaitable(found):
                 import asyncio
 
@@ -125,6 +126,7 @@ class Watch:
         """Waits until the last notification of `key` has `value`, as a read returned it."""
         if self.has_timed_out:
             return self.notifications()
+        key = self.store.encoder.row(key)
         expected, until, turns = self.store.encoder.value(value), _real_monotonic() + self.lag_ms / 1000, 0
         # Time is counted in turns too, so that a stall of this process is not taken for silence.
         while self.is_behind(key, expected) and turns < 3:

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from . import Rejected, Undecodable, _Adapter, _Caller, _check_options, _is_async_function, _Json, _print_error, _served_as, _Session
 from ._api_errors import LANGUAGE_ERRORS, Outcomes, error_fields, facts_of, note_loop_error, note_thread_error, take_unhandled
+from ._api_keys import has_byte_keys, keys_as_bytes
 from ._api_model import OwnModel, has_map
 from ._api_node import Invariant, Node, Nodes
 from ._api_store import MISSING, Clock, OpenStore, Table, blocking, camel_case, connect_arguments, function_of
@@ -103,14 +104,14 @@ def _offer_of(table: Table) -> _Json:
             contract[field] = [*map(camel_case, contract[field])]
     return {"verbs": verbs, "contract": contract, "operations": {name: one.get("args", []) for name, one in operations.items()},
             "namespaces": bool(table.get("namespace")), "acks": bool(table.get("ack")), "reference": bool(table.get("reference")),
-            "model_has_map": has_map(table), "connects": bool(table.get("connect")),
+            "model_has_map": has_map(table), "connects": bool(table.get("connect")), "byte_keys": has_byte_keys(contract),
             "tokens": len(connect_arguments(table, "A", "token")) == 2 if table.get("connect") else None}
 
 
 def _takes_cascade(store: OpenStore) -> bool:
     """Whether a cascade can run on it: that takes put and get of strings."""
     contract = store.contract
-    return bool(store.table.get("put") and store.table.get("get") and contract.get("keys") != "number"
+    return bool(store.table.get("put") and store.table.get("get") and contract.get("keys") != "number" and not has_byte_keys(contract)
                 and contract.get("values", "text") in ("text", "json") and not contract.get("ttl_ms")
                 and not contract.get("stores_null") and contract.get("durability") != "sync")
 
@@ -138,6 +139,7 @@ def _plain_store_of(store: OpenStore, table: Table) -> object:
 
 def _remove_key(store: OpenStore, table: Table, key: object) -> None:
     """Removes a key that the library has written, by whichever verb can."""
+    key = keys_as_bytes(key) if store.encoder.has_byte_keys else key
     arguments = {"delete": key, "remove": key, "take": key, "delete_many": [key], "batch": [("delete", key)]}
     if "delete" in (store.contract.get("steps") or ["delete"]):
         arguments["transact"] = [("delete", key)]

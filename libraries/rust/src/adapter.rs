@@ -196,7 +196,7 @@ fn offer(store: &Store) -> Result<Value> {
     }
     Ok(object! {
         "verbs": table.verbs(), "contract": store.contract.clone(), "operations": Value::Object(table.operations.clone()),
-        "namespaces": table.has("namespace"), "acks": table.has("ack"),
+        "namespaces": table.has("namespace"), "acks": table.has("ack"), "byte_keys": !table.has_text,
         "connects": store.connects, "tokens": store.connects.then(|| table.has("connectWithToken")),
         "drains": false, "reference": true, "model_has_map": table.is_map() && reference.has("put"),
     })

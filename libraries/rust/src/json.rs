@@ -1,5 +1,6 @@
 //! The JSON of the protocol. The crate has its own reader and writer, so that it builds without a registry.
 
+use crate::byte_keys::with_raw_bytes;
 use std::collections::BTreeMap;
 use std::fmt::{self, Write};
 use std::ops::Index;
@@ -223,7 +224,7 @@ impl<'a> Parser<'a> {
             b'n' => self.token("null").map(Value::from),
             b't' => self.token("true").map(|()| true.into()),
             b'f' => self.token("false").map(|()| false.into()),
-            b'"' => self.string().map(Value::Text),
+            b'"' => self.string().map(with_raw_bytes),
             b'[' => self.sequence("]", Self::value).map(Value::List),
             b'{' => self.object(),
             _ => {

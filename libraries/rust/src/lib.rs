@@ -20,6 +20,7 @@
 mod adapter;
 mod answer;
 mod arguments;
+mod byte_keys;
 mod calls;
 mod cargo;
 mod cascade;

@@ -47,6 +47,8 @@ pub struct Methods {
     /// The ways of `maintain` that take a node.
     pub node_ways: BTreeSet<String>,
     pub is_shared: bool,
+    /// Some of its verbs get `&str`.
+    pub has_text: bool,
     /// With these, the rest is empty: each node has a table of its own.
     pub nodes: Option<Nodes>,
 }
@@ -121,9 +123,4 @@ impl Methods {
 
 pub fn bytes(data: impl AsRef<[u8]>) -> Value {
     Value::Bytes(data.as_ref().to_vec())
-}
-
-/// Keys are text, even where values are bytes.
-pub fn key(data: impl AsRef<[u8]>) -> Value {
-    bytes(data).textual()
 }

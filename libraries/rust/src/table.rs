@@ -1,6 +1,7 @@
 use crate::arguments::{Argument, Input};
+use crate::byte_keys::key;
 use crate::error::{misuse, skipped, Located};
-use crate::methods::{bytes, key, Methods, Reply};
+use crate::methods::{bytes, Methods, Reply};
 use crate::panics::frame_at;
 use crate::{lock, Answer, Contract, Data, Param, Range, Result, Step, StepResult, Value, Watcher, Write};
 use std::marker::PhantomData;
@@ -76,7 +77,7 @@ impl<A: Send + Sync + 'static, D: ?Sized> Table<A, D> {
 
     /// The verbs that follow get `&str` instead of `&[u8]`.
     pub fn text(self) -> Table<A, str> {
-        Table { target: self.target, methods: self.methods, way: self.way, data: PhantomData }
+        Table { target: self.target, methods: Methods { has_text: true, ..self.methods }, way: self.way, data: PhantomData }
     }
 
     pub fn contract(mut self, contract: Contract) -> Self {

@@ -1,7 +1,8 @@
+use crate::byte_keys::key;
 use crate::error::{misuse, Result};
 use crate::json::{object, Value};
 use crate::lock;
-use crate::methods::{bytes, key, Methods, Reply, Stop};
+use crate::methods::{bytes, Methods, Reply, Stop};
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
@@ -77,7 +78,7 @@ impl Watcher {
 
     /// A read that fails says nothing about the version.
     fn read(&self, changed: &[u8]) -> Option<Vec<Value>> {
-        self.table.upgrade()?.value("get", &[key(changed)]).ok().map(|value| vec![value])
+        self.table.upgrade()?.value("get", &[bytes(changed)]).ok().map(|value| vec![value])
     }
 }
 

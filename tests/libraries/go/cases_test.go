@@ -99,6 +99,25 @@ func TestBinary(t *testing.T) {
 	})
 }
 
+func TestPrefix(t *testing.T) {
+	cc.Check(t, disposable, func(*cc.Env) (cc.Table[[]byte, string], error) {
+		data := map[string]string{}
+		return cc.Table[[]byte, string]{
+			Put: func(key []byte, value string) error { data[string(key)] = value; return nil },
+			Get: func(key []byte) (string, bool, error) { value, found := data[string(key)]; return value, found, nil },
+			List: func(prefix []byte) (keys [][]byte, _ error) {
+				for key := range data {
+					if strings.HasPrefix(key, string(prefix)) && (!hasBug || key < string(prefix)+"\xff") {
+						keys = append(keys, []byte(key))
+					}
+				}
+				return keys, nil
+			},
+			Contract: cc.Contract{Keys: []string{"bytes"}},
+		}, nil
+	})
+}
+
 type change = cc.Change[string, string]
 
 type changeLog struct {

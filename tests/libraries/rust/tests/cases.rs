@@ -1,6 +1,7 @@
 //! The stores of go_and_rust_test.py. Each is correct, unless BUG is set.
 
 use causalcheck::{Change, Claim, Consistency, Contract, Fault, Rejected, Result, Shared, Table, Test, Values, Watcher};
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 use std::{env, fs, io, thread};
@@ -86,6 +87,23 @@ fn binary() {
         let table = new_map().contract(Contract::new().values(Values::Bytes));
         Ok(if has_bug() { table.put(|log, key, value| log.put(key, String::from_utf8_lossy(value).as_bytes())) } else { table })
     });
+}
+
+#[test]
+fn prefix() {
+    Test::new().disposable().check(|_| {
+        let table = new_map().contract(Contract::new().keys(&["bytes"])).list(|log, prefix| {
+            let end = [prefix, b"\xff"].concat();
+            let keys: BTreeSet<_> = log.writes.lock().unwrap().iter().map(|write| write.0.clone()).collect();
+            Ok(keys.into_iter().filter(|key| key.starts_with(prefix) && (!has_bug() || *key < end)).collect())
+        });
+        Ok(table)
+    });
+}
+
+#[test]
+fn text_keys() {
+    Test::new().disposable().check(|_| Ok(new_map().contract(Contract::new().keys(&["bytes"])).text()));
 }
 
 /// A connection shows the log up to `seen`, and catches up at each write and at every third read.
