@@ -42,6 +42,7 @@ causalcheck_add_library(
   NAME harness
   SOURCES
     api_store.h
+    points.h
     backend.h
     key_value_methods.h
     key_value_store.h
@@ -221,6 +222,8 @@ causalcheck_add_library(
     run/ending.cc run/ending.h
     run/page_cache.cc run/page_cache.h
     run/run_gaps.cc run/run_gaps.h
+    run/run_points.cc run/run_points.h
+    run/network/raft_rules.cc run/network/raft_rules.h
     run/fresh_name.cc run/fresh_name.h
     run/inconclusive.cc run/inconclusive.h
     run/interrupted.h
@@ -363,7 +366,9 @@ causalcheck_add_library(
     store/table/kept_results.cc store/table/kept_results.h
     store/table/store_error.cc store/table/store_error.h
     store/table/plain_store.cc store/table/plain_store.h
-    store/table/quiet_mutex.h
+    store/quiet_mutex.h
+    store/point_channel.cc store/point_channel.h
+    store/table/store_points.cc store/table/store_points.h
     store/table/store_clock.cc store/table/store_clock.h
     store/table/throw_site.cc
     store/table/user_code.cc store/table/user_code.h
@@ -462,6 +467,8 @@ causalcheck_add_library(
     workload/table/offer.cc workload/table/offer.h
     workload/table/option_draws.cc workload/table/option_draws.h
     workload/table/plain_calls.cc workload/table/plain_calls.h
+    workload/table/dictionary.cc workload/table/dictionary.h
+    workload/table/point_draws.cc workload/table/point_draws.h
     workload/table/pools.cc workload/table/pools.h
     workload/table/revisions.cc workload/table/revisions.h
     workload/table/run_kinds.cc workload/table/run_kinds.h

@@ -8,6 +8,7 @@
 #include <optional>
 #include <stdexcept>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "checker/datum.h"
@@ -100,6 +101,12 @@ class ApiEnvironment {
   [[nodiscard]] virtual const std::string& folder() = 0;
   /// A clock in milliseconds that the test moves. A store with expiry should read this one.
   [[nodiscard]] virtual double now_ms() const = 0;
+
+  // Named points (docs/guide/points.md), for any thread. harness/points.h has them as macros.
+  /// Mostly false. Where it is true, take a rare path; that counts as a fault.
+  [[nodiscard]] virtual bool buggify(std::string_view /*name*/) { return false; }
+  /// Some run has to come here with a true `condition`.
+  virtual void sometimes(std::string_view /*name*/, bool /*condition*/) {}
 };
 
 using MakeApiTable = std::function<ApiTable(ApiEnvironment&)>;

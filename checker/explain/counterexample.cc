@@ -14,6 +14,7 @@
 #include "checker/explain/whole_run.h"
 #include "checker/explain/wrong_read.h"
 #include "checker/judge/failure_cause.h"
+#include "checker/model/call_errors.h"
 #include "checker/model/table_offer.h"
 #include "checker/told.h"
 #include "checker/visible.h"
@@ -477,8 +478,12 @@ std::string heading_of_violation(const Violation& violation) {
 
 ShownCall shown_fault(const FaultWindow& fault) {
   std::string text = fault.is_failure ? "the store fails: " : "fault: ";
-  text += visible(fault.kind) + (fault.target.empty() ? "" : " of " + visible(fault.target));
-  if (!fault.detail.empty()) text += ": " + visible(shortened(fault.detail));
+  if (fault.kind == model::kBuggifyFault && !fault.target.empty()) {
+    text += visible(fault.detail) + " in " + visible(fault.target) + "'s next call";
+  } else {
+    text += visible(fault.kind) + (fault.target.empty() ? "" : " of " + visible(fault.target));
+    if (!fault.detail.empty()) text += ": " + visible(shortened(fault.detail));
+  }
   return {.kind = ShownCall::Kind::kFault,
           .text = std::move(text),
           .start = fault.start,

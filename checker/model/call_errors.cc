@@ -57,7 +57,8 @@ bool may_give_up(Position from, Position to, const History& history, bool is_in_
   constexpr auto kWithoutErrors =
       std::to_array<std::string_view>({"skew", "offline", "restart-client"});
   return std::ranges::any_of(history.faults, [&](const FaultWindow& fault) {
-    if (fault.is_failure || fault.start >= to) return false;
+    // An assertion that fails on a rare path is what its point is there to find.
+    if (fault.is_failure || fault.start >= to || fault.kind == kBuggifyFault) return false;
     if (harms_disk(fault)) return true;
     if (is_in_folder || std::ranges::count(kWithoutErrors, fault.kind) > 0) return false;
     return fault.end > from || (std::ranges::count(kOfRequests, fault.kind) == 0 &&
@@ -134,6 +135,12 @@ bool may_refuse(std::size_t index, const History& history) {
 
 bool harms_disk(const FaultWindow& fault) {
   return fault.kind == "io-error" || fault.kind == "corruption";
+}
+
+bool may_stop_for_good(const History& history) {
+  return std::ranges::any_of(history.faults, &harms_disk) ||
+         (std::ranges::count(history.faults, kBuggifyFault, &FaultWindow::kind) > 0 &&
+          offer_in(history).is_in_folder);
 }
 
 Position reads_fix_writes_from(const History& history, const Contract& contract) {

@@ -17,6 +17,9 @@ inline constexpr std::size_t kUsualValueBytesMax = 1U << 20U;
 
 [[nodiscard]] bool has_huge_value(const Invocation& call);
 
+/// The kind of the fault that a true result of `buggify` is.
+inline constexpr const char* kBuggifyFault = "buggify";
+
 [[nodiscard]] inline bool is_cut(const FaultWindow& fault) {
   return fault.kind == "crash" || fault.kind == "power-loss";
 }
@@ -50,5 +53,9 @@ inline constexpr std::size_t kUsualValueBytesMax = 1U << 20U;
 
 /// Whether `fault` makes file calls fail, or damages a file.
 [[nodiscard]] bool harms_disk(const FaultWindow& fault);
+
+/// Whether a correct store may refuse all calls from some fault of `history` on. In a folder, a
+/// true point may stand for an error of the disk.
+[[nodiscard]] bool may_stop_for_good(const History& history);
 
 }  // namespace causalcheck::model

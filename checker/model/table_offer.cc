@@ -68,7 +68,10 @@ ContractTerms::ContractTerms(const Datum& contract)
       kept_needs_sync(contract["kept_needs_sync"].is_true()),
       tolerates(contract["tolerates"].number()),
       ways_with_node(contract["takes_node"]),
-      removing_ways(contract["removes_node"]) {
+      removing_ways(contract["removes_node"]),
+      is_raft(contract["raft"].is_true()),
+      points(contract["points"]),
+      dictionary(contract["dictionary"]) {
   if (contract["skew_ms"].is_number()) skew_ms = contract["skew_ms"].number();
   if (contract["failover_ms"].is_number()) failover_ms = contract["failover_ms"].number();
   if (contract["capacity"].is_number()) capacity = contract["capacity"].number();
@@ -110,7 +113,8 @@ TableOffer::TableOffer(Datum offer)
       nests_handles(json["nests"].is_true()),
       checks_events(json["checks_events"].is_true()),
       has_storage_calls(json["storage_calls"].is_true()),
-      takes_byte_keys(json["byte_keys"].is_true()) {
+      takes_byte_keys(json["byte_keys"].is_true()),
+      takes_points(json["points"].is_true()) {
   // Libraries that know nothing of `apart` send their guess as `owned`.
   const Datum& apart = json["apart"].is_null() ? json["owned"] : json["apart"];
   if (!apart.is_null()) is_apart = apart.is_true();

@@ -68,6 +68,10 @@ struct ContractTerms {
   double tolerates = 0;
   Datum ways_with_node{};
   Datum removing_ways{};
+  bool is_raft = false;
+
+  Datum points{};      // a list of names
+  Datum dictionary{};  // lists of keys, values, sizes and durations
 
   [[nodiscard]] bool removes_node(const Invocation& call) const {
     return call.verb == ApiVerb::kMaintain && removing_ways.lists(call.way);
@@ -76,6 +80,7 @@ struct ContractTerms {
     return removes_node(call) ||
            (call.verb == ApiVerb::kMaintain && ways_with_node.lists(call.way));
   }
+  [[nodiscard]] bool has_own_durations() const { return !dictionary["durations"].items().empty(); }
   [[nodiscard]] bool takes_texts() const { return values <= ValueType::kJson; }
   [[nodiscard]] bool has_step(const char* op) const { return steps.is_null() || steps.lists(op); }
   [[nodiscard]] bool has_default_keys() const { return !has_number_keys && key_families.is_null(); }
@@ -142,12 +147,15 @@ struct TableOffer {
 
   std::optional<NetworkOffer> network{};
 
-  // Only OffersApi::api_offer has these five.
+  // Only OffersApi::api_offer has these six.
   bool takes_bursts = false;
   bool nests_handles = false;      // a transaction or snapshot can open a cursor
   bool checks_events = false;      // its event loop has the steps `disk` and `check`
   bool has_storage_calls = false;  // it is simulated, and faults can strike below its code
   bool takes_byte_keys = false;    // its library converts them, as checker/byte_keys.h describes
+  /// Its library has named points. On nodes it also has the step `watch`, delays that vary, and
+  /// starts that make all of `kept` durable.
+  bool takes_points = false;
 
   /// Whether one object of the store can be called in tight loops.
   [[nodiscard]] bool can_burst() const {

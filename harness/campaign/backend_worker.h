@@ -26,6 +26,7 @@
 #include "harness/workload/disk/folder_planner.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/survey/api_survey.h"
+#include "harness/workload/table/point_draws.h"
 
 namespace causalcheck {
 
@@ -117,8 +118,11 @@ class BackendWorker final : public Worker {
           folder_planner_->skips_seed(options_.plan, seed, options_.time.value_or(Time::max())))
         return false;
       plan_ = draw_plan(options_.plan, seed);
-      if (folder_planner_ && folder_planner_->complete(options_.plan, plan_))
+      takes_points_ = false;
+      if (folder_planner_ && folder_planner_->complete(options_.plan, plan_)) {
+        takes_points_ = !folder_planner_->records();
         return !is_postponed();
+      }
       if (planner_) {
         const KindOfRun kind = planner_->kind_of(options_.plan, plan_);
         if (!pace_.admits(kind, std::chrono::steady_clock::now() - attached_)) return false;
@@ -127,6 +131,7 @@ class BackendWorker final : public Worker {
         if (!seen_in_survey_.empty()) return true;
         if (!is_at_scale(kind) && is_postponed()) return false;
         pace_.fit(std::chrono::steady_clock::now() - attached_, plan_);
+        takes_points_ = !is_at_scale(kind);
       }
       if (causes_ != nullptr && is_of_api(plan_.script)) causes_->avoid(plan_);
       return true;
@@ -154,9 +159,20 @@ class BackendWorker final : public Worker {
       return runs_ == nullptr ? run_again(runner(), plan_, recorded_.calls())
                               : runner().run(runs_->plan(), runs_->guide());
     };
-    if (folder_planner_) folder_planner_->begin_run(plan_);
-    RunResult result = watched(run_plan);
-    if (folder_planner_) folder_planner_->end_run(plan_);
+    const auto run_once = [&] {
+      if (folder_planner_) folder_planner_->begin_run(plan_);
+      RunResult made = watched(run_plan);
+      if (folder_planner_) folder_planner_->end_run(plan_);
+      return made;
+    };
+    const bool takes_points = std::exchange(takes_points_, false);
+    if (takes_points) arm_known_points();
+    std::size_t known = buggify_names_.size();
+    RunResult result = run_once();
+    // A seed has to mean the same in a campaign that has not met these names yet.
+    while (takes_points && std::exchange(known, buggify_names_.size()) < buggify_names_.size() &&
+           !result.failure && result.report.verdict != Verdict::kBreaks && arm_known_points())
+      result = run_once();
     if (!guided_ && !recorded_.entry) find_level(result);
     const std::string seen = std::exchange(seen_in_survey_, {});
     if (!seen.empty() && result.report.verdict != Verdict::kBreaks && !result.report.cut_off) {
@@ -234,10 +250,16 @@ class BackendWorker final : public Worker {
     session_->watch.arm();
     RunResult result = make_run();
     session_->watch.disarm();
+    buggify_names_.insert(result.buggify_names.begin(), result.buggify_names.end());
     if (planner_ && !result.failure)
-      pace_.note(runner().bare_history().api_calls.size(),
-                 std::chrono::steady_clock::now() - began);
+      pace_.note(runner().bare_history(), std::chrono::steady_clock::now() - began);
     return result;
+  }
+  /// Whether that has changed the plan.
+  bool arm_known_points() {
+    if (buggify_names_.empty()) return false;
+    const TableOffer offer(powers_of(*backend_).api->api_offer());
+    return arm_points(buggify_names_, offer.network ? offer.network->nodes : 0, plan_);
   }
   /// A run that the campaign does not count.
   RunResult trial(const Plan& plan) {
@@ -282,8 +304,10 @@ class BackendWorker final : public Worker {
   std::string thrown_at_{};                    // of its cause
   mutable std::optional<Coverage> offered_;    // until it is counted
   mutable std::optional<ApiPlanner> planner_{};
-  std::set<std::string> named_{};  // the fingerprints that `name_faults` has made
-  std::string seen_in_survey_{};   // what went wrong there; the next run cannot hold
+  std::set<std::string> named_{};          // the fingerprints that `name_faults` has made
+  std::string seen_in_survey_{};           // what went wrong there; the next run cannot hold
+  std::set<std::string> buggify_names_{};  // that runs have reached
+  bool takes_points_ = false;              // the next run is the first of a drawn script
   TablePace pace_{options_};
   std::optional<FolderPlanner> folder_planner_{};
   LevelLadder ladder_{*backend_};

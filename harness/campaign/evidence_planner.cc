@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "harness/campaign/gaps.h"
 #include "harness/campaign/unknown_reason.h"
 #include "harness/support/text/words.h"
 
@@ -28,6 +29,11 @@ bool has_tried_scripts(const MissingEvidence& evidence, const CampaignSummary& s
   return std::ranges::all_of(evidence.aims, [&](const Aim& aim) {
     return aim.goal == Aim::Goal::kCascade || attempts_at(aim, summary) >= kPromptAttempts;
   });
+}
+
+bool awaits_point(const Coverage& coverage) {
+  return std::ranges::any_of(points_never_true(coverage),
+                             [&](const auto& gap) { return !declares_gap(coverage, gap.first); });
 }
 
 }  // namespace
@@ -132,8 +138,9 @@ EvidencePlanner::Step EvidencePlanner::next_for_evidence(std::uint32_t number, A
     const bool lacks_evidence =
         std::ranges::any_of(missing_evidence(all), &MissingEvidence::is_required) ||
         (phase == Phase::kOvertime && !faults_with_unmet_writes(all).empty());
-    return {.needs_more_seeds =
-                has_few_runs(all) || (usual_runs(all) < kRunsToGiveUp && lacks_evidence)};
+    return {.needs_more_seeds = has_few_runs(all) ||
+                                (usual_runs(all) < kRunsToGiveUp && lacks_evidence) ||
+                                (phase == Phase::kOvertime && awaits_point(all.coverage))};
   }
   const Aim aim =
       std::ranges::min_element(open, {}, [](const Candidate& one) { return one.aim.attempt; })->aim;

@@ -106,6 +106,17 @@ std::vector<std::string> decided_methods(const Coverage& coverage) {
   return methods;
 }
 
+std::map<std::string, std::string> points_never_true(const Coverage& coverage) {
+  GapReasons reasons;
+  for (const auto& [name, runs] : coverage.runs_at_point) {
+    if (count_of_method(coverage.runs_with_true_point, name) > 0) continue;
+    note_gap(
+        reasons, Gap::kPoint, name,
+        runs == 0 ? "listed in the contract, but no run reached it" : "reached, but never true");
+  }
+  return reasons;
+}
+
 void add_undecided(const Coverage& coverage, std::vector<Untested>& all) {
   std::map<std::string, std::string> uncalled;
   std::map<std::string, std::string> undecided;
@@ -118,6 +129,7 @@ void add_undecided(const Coverage& coverage, std::vector<Untested>& all) {
   }
   add_by_reason("never-called", uncalled, all);
   add_by_reason("never-decided", undecided, all);
+  add_by_reason("never-true", points_never_true(coverage), all);
   add_by_reason("left-out", coverage.left_out, all);
 }
 
@@ -196,7 +208,8 @@ std::vector<Untested> undeclared_gaps(const CampaignSummary& summary) {
   std::vector<Untested> lines = not_tested(summary);
   std::set<std::string> seen;
   for (Untested& line : lines) {
-    if (summary.coverage.is_one_seed && (line.id == "never-called" || line.id == "never-decided"))
+    if (summary.coverage.is_one_seed &&
+        (line.id == "never-called" || line.id == "never-decided" || line.id == "never-true"))
       line.gaps.clear();
     std::erase_if(line.gaps, [&](const std::string& what) {
       // Only some campaigns of a table have a cascade, which names each kind of refused value.

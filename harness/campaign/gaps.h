@@ -19,7 +19,11 @@ namespace causalcheck {
 
 [[nodiscard]] ApiVerb verb_of_method(const std::string& method);
 
-/// Adds the methods and options of a table that have none, and all that runs left out.
+/// The `sometimes` and `buggify` points that were true in no run, each with the reason.
+[[nodiscard]] std::map<std::string, std::string> points_never_true(const Coverage& coverage);
+
+/// Adds those, the methods and options of a table without a decided result, and all that runs left
+/// out.
 void add_undecided(const Coverage& coverage, std::vector<Untested>& all);
 
 /// Why a method of a table rules out `holds`: it never worked. Empty if none does.

@@ -33,10 +33,30 @@ bool TablePace::are_trials_late() const {
          std::max(options_.max_time.value_or(*options_.time) / 2, kTimeOfAnyTrials);
 }
 
-void TablePace::note(std::size_t calls, std::chrono::nanoseconds took) {
+void TablePace::note(const History& history, std::chrono::nanoseconds took) {
+  const std::size_t calls = history.api_calls.size();
+  // On a simulated network, each event of the nodes takes two positions.
+  if (calls > 0 && is_on_network(history)) {
+    ++runs_with_events_;
+    events_ += history.api_calls.back().start / 2;
+    in_events_ += took;
+  }
   if (calls < kPacedCallsLeast) return;
   const auto each = std::max(took / static_cast<std::int64_t>(calls), std::chrono::nanoseconds(1));
   of_a_call_ = std::min(each, of_a_call_.value_or(each));
+}
+
+// The limit is part of the plan, so nodes that are fast get none: their seeds mean the same on
+// every machine.
+std::uint32_t TablePace::events_of_a_run() const {
+  constexpr std::chrono::milliseconds kSlowRun{20};
+  constexpr double kShares = 5;
+  constexpr double kEventsLeast = 20'000;
+  if (!may_skip_seeds() || in_events_ <= kSlowRun * static_cast<std::int64_t>(runs_with_events_))
+    return 0;
+  const double events = static_cast<double>(events_) / kShares *
+                        (std::chrono::duration<double>(*options_.time) / in_events_);
+  return static_cast<std::uint32_t>(std::clamp<double>(events, kEventsLeast, UINT32_MAX));
 }
 
 bool TablePace::postpones(std::chrono::nanoseconds elapsed, const Plan& plan) {
@@ -65,8 +85,9 @@ void TablePace::end_seed() {
 }
 
 void TablePace::fit(std::chrono::nanoseconds elapsed, Plan& plan) const {
-  if (!options_.time || !of_a_call_) return;
   if (!is_of_api(plan.script) || plan.long_fault || aim_of(plan.seed)) return;
+  plan.network_events_max = events_of_a_run();
+  if (!options_.time || !of_a_call_) return;
   if (plan.script.front().timing != NetworkTiming{}) return;  // most of its time is in its waits
   const std::chrono::nanoseconds time_left = *options_.time - elapsed;
   const std::size_t room = std::max(

@@ -23,10 +23,10 @@ class TablePace {
   void end_trial();
   [[nodiscard]] bool are_trials_late() const;
 
-  /// A run or a trial has made so many calls in this time.
-  void note(std::size_t calls, std::chrono::nanoseconds took);
+  /// A run or a trial has taken this time.
+  void note(const History& history, std::chrono::nanoseconds took);
   /// Drops the calls of `plan` that would outlast the campaign even at the best pace so far. Its
-  /// final reads stay.
+  /// final reads stay. On a network, it limits the events to a share of the time instead.
   void fit(std::chrono::nanoseconds elapsed, Plan& plan) const;
 
   /// Whether `plan` is a long script that has to wait. Short ones come first, since they find most
@@ -41,6 +41,7 @@ class TablePace {
  private:
   using Clock = std::chrono::steady_clock;
   [[nodiscard]] std::chrono::nanoseconds time_in_trials() const;
+  [[nodiscard]] std::uint32_t events_of_a_run() const;
   /// Counted runs and shards have to make all of their seeds.
   [[nodiscard]] bool may_skip_seeds() const {
     return options_.time && !options_.runs && options_.shards == 1;
@@ -51,6 +52,9 @@ class TablePace {
   std::chrono::nanoseconds in_past_trials_{};
   std::optional<Clock::time_point> trial_began_{};
   std::optional<std::chrono::nanoseconds> of_a_call_{};
+  std::uint64_t runs_with_events_ = 0;
+  std::uint64_t events_ = 0;
+  std::chrono::nanoseconds in_events_{};
   std::map<KindOfRun, std::chrono::nanoseconds> at_scale_{};
   std::optional<std::pair<KindOfRun, Clock::time_point>> admitted_{};
 };

@@ -32,7 +32,8 @@ foreach(example IN ITEMS PYTHON_LOG=skeletons/log.py PYTHON_KEYS=skeletons/keys.
                          PYTHON_API_NETWORK=python/causalcheck/_api_network.py PYTHON_API_HOST=python/causalcheck/_api_host.py
                          PYTHON_API_LOOP=python/causalcheck/_api_loop.py PYTHON_API_COPY=python/causalcheck/_api_copy.py
                          NODE_API_KEPT=node/api-kept.js PYTHON_API_KEPT=python/causalcheck/_api_kept.py
-                         PYTHON_API_KEYS=python/causalcheck/_api_keys.py
+                         NODE_API_POINTS=node/api-points.js NODE_API_STORM=node/api-storm.js
+                         PYTHON_API_KEYS=python/causalcheck/_api_keys.py PYTHON_API_POINTS=python/causalcheck/_api_points.py
                          PYTHON_API_BURST=python/causalcheck/_api_burst.py
                          NODE_LOG=skeletons/log.js NODE_KEYS=skeletons/keys.js NODE_TEST=skeletons/suite.js
                          NODE_LIBRARY=node/causalcheck.js NODE_TYPES=node/causalcheck.d.ts)

@@ -89,6 +89,7 @@ Skeleton python_skeleton(const Names& names, StoreKind kind, const OwnPlace& pla
       {"causalcheck/_api_copy.py", std::string(kPythonApiCopy)},
       {"causalcheck/_api_kept.py", std::string(kPythonApiKept)},
       {"causalcheck/_api_keys.py", std::string(kPythonApiKeys)},
+      {"causalcheck/_api_points.py", std::string(kPythonApiPoints)},
       {"causalcheck/_api_burst.py", std::string(kPythonApiBurst)},
       {"causalcheck/_api_watch.py", std::string(kPythonApiWatch)}};
   skeleton.next_steps = put_into_path(place) + "causalcheck doctor 'exec:python3 " + program +
@@ -114,8 +115,10 @@ Skeleton node_skeleton(const Names& names, StoreKind kind, const OwnPlace& place
                     {"api-model.js", std::string(kNodeApiModel)},
                     {"api-network.js", std::string(kNodeApiNetwork)},
                     {"api-node.js", std::string(kNodeApiNode)},
+                    {"api-points.js", std::string(kNodeApiPoints)},
                     {"api-runtime.js", std::string(kNodeApiRuntime)},
                     {"api-store.js", std::string(kNodeApiStore)},
+                    {"api-storm.js", std::string(kNodeApiStorm)},
                     {"api-values.js", std::string(kNodeApiValues)},
                     {"api-watch.js", std::string(kNodeApiWatch)},
                     // Also inside a project of ES modules.

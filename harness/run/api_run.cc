@@ -142,7 +142,7 @@ bool can_go_in_stretches(const Plan& plan, const TableOffer& offer) {
   return std::ranges::all_of(plan.script, [&](const ScriptEntry& entry) {
     return (entry.start == 0 || offer.stretches_overlap) && entry.sent == 0 && !entry.reconnects &&
            !entry.is_unanswered && entry.delays == CallDelays{} && entry.is(Verb::kInvoke) &&
-           entry.client.find('~') == std::string::npos;
+           entry.client.find('~') == std::string::npos && entry.points.empty();
   });
 }
 

@@ -50,6 +50,8 @@ void Coverage::merge(const Coverage& other) {
   other_steps += other.other_steps;
   for (const auto& [method, points] : other.points_seen) points_seen[method] |= points;
   for (const auto& [method, points] : other.points_held) points_held[method] |= points;
+  for (const auto& [name, runs] : other.runs_at_point) runs_at_point[name] += runs;
+  for (const auto& [name, runs] : other.runs_with_true_point) runs_with_true_point[name] += runs;
   lacks_delete = lacks_delete || other.lacks_delete;
   lacks_read_then_write = lacks_read_then_write || other.lacks_read_then_write;
   topics = std::max(topics, other.topics);

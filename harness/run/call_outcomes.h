@@ -107,6 +107,10 @@ struct Coverage {
   std::uint64_t other_steps = 0;
   std::map<std::string, std::uint64_t> points_seen{};
   std::map<std::string, std::uint64_t> points_held{};
+  /// By the name that the store gives to `buggify` or `sometimes`: the runs that reached it, and
+  /// those in which it was true. The first also has the names that the contract lists.
+  std::map<std::string, std::uint64_t> runs_at_point{};
+  std::map<std::string, std::uint64_t> runs_with_true_point{};
 
   void offer(CallType type) { offered_calls |= 1U << static_cast<unsigned>(type); }
   [[nodiscard]] bool offers(CallType type) const {

@@ -209,6 +209,8 @@ void add_offer(const TableOffer& offer, Coverage& coverage) {
       coverage.decided_by_option.try_emplace(option_label(name, choice));
     }
   }
+  for (const Datum& name : offer.contract.points.items())
+    coverage.runs_at_point.try_emplace(name.text());
   for (const Datum& gap : offer.contract.untested.items()) {
     coverage.merge({.untested = {gap.text()}});
   }

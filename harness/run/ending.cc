@@ -91,7 +91,7 @@ EndingRule ending_of(const History& history, const EndingClock& clock) {
     for (ApiCall& call : failed) ending.calls.push_back({std::move(call.invocation)});
     return ending;
   }
-  if (std::ranges::any_of(history.faults, &model::harms_disk)) {
+  if (model::may_stop_for_good(history)) {
     if (!failed.empty()) ending.excuse = Gap::kProgressAfterDiskError;
     return ending;
   }

@@ -9,6 +9,7 @@
 #include "harness/run/agreement.h"
 #include "harness/run/awaited_read.h"
 #include "harness/run/recorded_script.h"
+#include "harness/run/run_points.h"
 #include "harness/run/subscriptions.h"
 #include "harness/store/simulated.h"
 #include "harness/workload/cascade/listed_pause.h"
@@ -319,7 +320,9 @@ void Replayer::make_other_call(Client& client, const Act& act) {
     if (entry.verb == Verb::kInvoke) hold_back(client, act);
     if (entry.verb == Verb::kMaintain || entry.verb == Verb::kInvoke) plan_call(entry);
     const std::uint64_t steps_before = simulation_ == nullptr ? 0 : simulation_->work().steps;
+    if (points_ != nullptr) points_->before_call(entry);
     const Result<Reply> reply = perform_other(client, act, made);
+    if (points_ != nullptr) points_->after_call(entry);
     has_spun_ = has_spun_ || (reply.has_error() && reply.error().code == ErrorCode::kDeadline &&
                               simulation_ != nullptr && !has_older_simulation(*plan_) &&
                               simulation_->work().steps - steps_before >= kStepsOfASpin);

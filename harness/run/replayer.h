@@ -21,6 +21,7 @@
 
 namespace causalcheck {
 
+class RunPoints;
 /// Runs a script: a list of calls and faults, which may be those of a recorded run.
 ///
 /// Each start and each return has its place in the script's order. A client waits for its turn
@@ -60,6 +61,8 @@ class Replayer {
   [[nodiscard]] std::uint64_t progress() const { return calls_.progress(); }
   /// As Cascade has it.
   void pace_by(Simulated* simulation) { simulation_ = simulation; }
+  /// Without this, the points of a script stay false.
+  void arm_by(RunPoints* points) { points_ = points; }
   /// As RunnerOptions::skips_call.
   void skip_calls(std::function<bool(std::size_t)> skips) { skips_ = std::move(skips); }
 
@@ -139,6 +142,7 @@ class Replayer {
   BackendCalls calls_;
   CallMonitor monitor_{};
   Simulated* simulation_ = nullptr;
+  RunPoints* points_ = nullptr;
   std::function<bool(std::size_t)> skips_{};
 
   const Plan* plan_ = nullptr;

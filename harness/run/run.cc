@@ -24,6 +24,7 @@
 #include "harness/run/schedule/loop/event_loop.h"
 #include "harness/run/schedule/steady_runtime.h"
 #include "harness/run/schedule/watchdog.h"
+#include "harness/store/point_channel.h"
 #include "harness/store/simulated.h"
 #include "harness/support/current_exception.h"
 #include "harness/support/files/store_lock.h"
@@ -200,6 +201,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   excuses_.clear();
   judged_.reset();
   if (on_threads_) allowance_ = watchdog_allowance(plan, user_backend_, recovery_limit_);
+  const PointChannel::Run under_way;
   result.failure = drive(plan, recorded, guide);
   if (abandoned_) return result;
   if (on_threads_) consumed_ = threads_->consumed();
@@ -276,6 +278,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   }
   count_decided(bare_history(), offer_, result);
   result.coverage.left_out.merge(excuses_);
+  points_.count(result);
   if (simulation_ != nullptr && (simulation_->storage_faults() & faults_of(plan.faults))
                                     .contains(FaultKind::kRestartClient)) {
     const std::string_view lacks =
@@ -385,6 +388,11 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
                       "the script has a hold, which needs a simulation "
                       "(docs/reference/simulation.md#small-programs)"};
   }
+  if (!offer_.takes_points && has_points(plan.script)) {
+    return RunFailure{Kind::kBackend,
+                      "the script has buggify, which needs a table and the library that comes "
+                      "with this program"};
+  }
   if (offer_.network) begin_journal();
   info_.network_seed = static_cast<std::uint32_t>(split_mix(plan.seed));
   prepare_faults(plan, recorded);
@@ -395,6 +403,7 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
   try {
     const Result<void> ready = reset();
     if (guide != nullptr) guide->run_begins(info_.id);
+    points_.begin();
     recorded_.id = run_id(plan);
     if (recorded_.clients.size() != plan.clients) recorded_.clients = label_clients(plan);
     recorded_.topics = info_.topics;

@@ -91,6 +91,7 @@ struct RunResult {
   std::vector<UnexplainedError> errors{};
   bool went_down = false;  // the backend exited or was killed for hanging, without a fault
   bool has_hung = false;   // the first of `errors` is a call of a table that did not return
+  std::vector<std::string> buggify_names{};  // of the points that it has reached
 };
 
 /// The limits that a user may set. Each has a default.

@@ -55,7 +55,9 @@ std::optional<std::string> Runner::Parts::drive_script(const Plan& plan) {
   // Call by call, a burst would be none.
   const bool repeats = has_lost_stretch_ && calls_in_bursts(plan.script) == 0;
   if (repeats || (simulation_ != nullptr && !is_fill) || !can_go_in_stretches(plan, offer_)) {
-    return drive_clients(plan, nullptr);
+    std::optional<std::string> failed = drive_clients(plan, nullptr);
+    points_.heal();
+    return failed;
   }
   has_lost_stretch_ = run_in_stretches(plan, *api_, recorder_, {convergence_, declared_.lag_max},
                                        options_.is_late, options_.skips_call)
@@ -148,7 +150,7 @@ std::optional<std::string> Runner::Parts::drive_api(const Plan& plan) {
 // The reason when the backend could not be driven.
 std::optional<std::string> Runner::Parts::drive_clients(const Plan& plan, const History* recorded) {
   last_on_network_ = false;
-  if (plan.faults.empty()) return run_clients(plan, recorded, nullptr);
+  if (plan.faults.empty() && !has_points(plan.script)) return run_clients(plan, recorded, nullptr);
   if (faults_ == nullptr) {
     faults_ = std::make_unique<FaultInjector>(backend_, user_backend_, scheduler_, recorder_,
                                               options_.stop);

@@ -38,9 +38,7 @@ void note_ignored_invariant(const ApiCall& call, Coverage& coverage) {
 /// An error is allowed after a fault, and so would hide a lost value for good. This notes a key
 /// whose last two reads have raised one outside any fault, while other keys could be read.
 void note_unreadable_keys(const History& history, Coverage& coverage) {
-  if (history.faults.empty() || is_on_network(history) ||
-      std::ranges::any_of(history.faults, &model::harms_disk))
-    return;
+  if (history.faults.empty() || is_on_network(history) || model::may_stop_for_good(history)) return;
   struct Errors {
     const ApiCall* first = nullptr;
     const ApiCall* last = nullptr;

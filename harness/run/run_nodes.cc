@@ -30,9 +30,9 @@ void Runner::Parts::drive_network(const Plan& plan) {
   // A script in real time may outlast the watchdog, which sees progress only between requests.
   const bool is_stepwise =
       has_lost_stretch_ || call_breakpoint.is_set() || offer_.network->is_real_time;
-  NetworkRun run =
-      run_on_network(plan.script, *api_, recorder_.history(),
-                     {declared_.lag_max, is_stepwise, [this] { ++resets_; }, info_.burst_max > 0});
+  NetworkRun run = run_on_network(plan.script, *api_, recorder_.history(),
+                                  {declared_.lag_max, is_stepwise, [this] { ++resets_; },
+                                   info_.burst_max > 0, plan.network_events_max});
   recorder_.adopt(std::move(run.history));
   judged_ = std::move(run.report);
   has_lost_stretch_ = has_lost_stretch_ || run.has_lost_request;

@@ -15,6 +15,7 @@
 #include "harness/run/recovery.h"
 #include "harness/run/replayer.h"
 #include "harness/run/run.h"
+#include "harness/run/run_points.h"
 #include "harness/run/run_record.h"
 #include "harness/run/run_setup.h"
 #include "harness/run/schedule/loop/event_loop.h"
@@ -67,6 +68,7 @@ class Runner::Parts {
     cascade_.ask_before_retries(reporter_);
     cascade_.pace_by(simulation_);
     replayer_.pace_by(simulation_);
+    replayer_.arm_by(&points_);
     replayer_.skip_calls([this](std::size_t place) {
       return (options_.is_late && options_.is_late()) ||
              (options_.skips_call && options_.skips_call(place));
@@ -166,6 +168,7 @@ class Runner::Parts {
   Scheduler& scheduler_;
   Checker checker_;
   Recorder recorder_;
+  RunPoints points_{api_, recorder_};
   Choices choices_{0};                     // of fibers_
   std::vector<std::uint32_t> consumed_{};  // on threads
   const CascadeTimes times_;

@@ -25,7 +25,9 @@ struct NetworkStep {
     kSkew,
     kConnect,
     kDisk,
-    kCheck
+    kCheck,
+    kPoints,
+    kWatch
   };
   enum class Until : std::uint8_t { kTime, kCall, kSend, kReceipt, kCrash };
   enum class Mode : std::uint8_t { kDrop, kDelay, kReorder, kCopy };
@@ -42,6 +44,9 @@ struct NetworkStep {
   ClientId client = 0;
   const Invocation* call = nullptr;  // it is valid until the step has been performed
   bool is_synced = false;            // a start gets only what was durable
+  /// The orders of kPoints, the names of kWatch, or the delays that a link takes in turn. It is
+  /// valid as long as `call`.
+  const Datum* list = nullptr;
 };
 
 struct NetworkMoment {
@@ -80,6 +85,18 @@ struct NetworkReport {
     NetworkEvent::Kind kind = NetworkEvent::Kind::kState;
     std::string text{};
   };
+  /// The armed point with this number was true.
+  struct Fired {
+    NetworkMoment at{};
+    std::uint32_t node = 0;
+    std::uint32_t number = 0;
+  };
+  /// The members of a state that the step `watch` has named, whenever they have changed.
+  struct Watched {
+    NetworkMoment at{};
+    std::uint32_t node = 0;
+    Datum fields{};
+  };
   struct BrokenInvariant {
     std::uint32_t node = 0;
     std::string text{};
@@ -111,6 +128,8 @@ struct NetworkReport {
   std::string outside_end{};      // how the process of a node was ended from outside, if one was
   /// Of a request without a response: the node whose code ran last, if the journal tells.
   std::optional<std::uint32_t> last_node{};
+  std::vector<Fired> fired{};
+  std::vector<Watched> watched{};
 
   /// No further event or step runs.
   [[nodiscard]] bool is_over() const { return failure || storm || broken; }

@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "checker/invocation.h"
@@ -19,6 +20,8 @@ struct NetworkReport;
 struct NodeState {
   std::function<std::any()> read{};
   std::function<std::string(const std::any&)> describe{};
+  /// Those of its members that `raft` in the contract needs, as an object.
+  std::function<Datum(const std::any&)> raft_members{};
 };
 
 /// One life of a node, from a start to a crash. It is valid until the end of the run.
@@ -46,6 +49,15 @@ class NodeContext {
   virtual void sync(std::function<void()> done) { post(std::move(done)); }
   virtual void sync_now() {}
   virtual void offer_state(const NodeState& /*state*/) {}
+
+  /// Writes a copy of a part of `kept` into the durable one, which may still be empty.
+  using DurableWrite = std::function<void(std::any& durable)>;
+  virtual void sync_part(DurableWrite /*write*/, std::function<void()> done) {
+    post(std::move(done));
+  }
+  virtual void sync_part_now(DurableWrite /*write*/) {}
+  [[nodiscard]] virtual bool buggify(std::string_view /*name*/) { return false; }
+  virtual void sometimes(std::string_view /*name*/, bool /*condition*/) {}
 };
 
 struct NodeSet {

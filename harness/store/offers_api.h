@@ -11,6 +11,7 @@
 
 namespace causalcheck {
 
+class PointChannel;
 struct NetworkReport;
 struct NetworkStep;
 
@@ -51,6 +52,9 @@ class OffersApi {
                                                  NetworkReport& /*report*/) {
     return Error(ErrorCode::kRejected, "the store has no nodes");
   }
+
+  /// Null if the store can have no named points. It is valid until the next reset.
+  [[nodiscard]] virtual PointChannel* points() { return nullptr; }
 };
 
 }  // namespace causalcheck

@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -18,6 +19,40 @@
 #include "harness/testing/message_text.h"
 
 namespace causalcheck {
+namespace typed_data {
+
+template <class Member>
+Datum raft_member(const Member& member) {
+  if constexpr (std::is_same_v<Member, bool>) {
+    return Datum::of_boolean(member);
+  } else if constexpr (std::is_arithmetic_v<Member>) {
+    return Datum::of_number(static_cast<double>(member));
+  } else if constexpr (std::is_convertible_v<Member, std::string_view>) {
+    return std::string(std::string_view(member));
+  } else if constexpr (requires { member.has_value() ? *member : *member; }) {
+    return member.has_value() ? raft_member(*member) : Datum();
+  } else {
+    return message_text(member);
+  }
+}
+
+template <class State>
+Datum raft_members([[maybe_unused]] const State& state) {
+  Datum::Members found;
+#define CAUSALCHECK_MEMBER(name) \
+  if constexpr (requires { state.name; }) found.emplace_back(#name, raft_member(state.name))
+  CAUSALCHECK_MEMBER(role);
+  CAUSALCHECK_MEMBER(term);
+  CAUSALCHECK_MEMBER(vote);
+  CAUSALCHECK_MEMBER(commit_index);
+  CAUSALCHECK_MEMBER(commit_term);
+  CAUSALCHECK_MEMBER(last_index);
+  CAUSALCHECK_MEMBER(last_term);
+#undef CAUSALCHECK_MEMBER
+  return Datum::of_object(std::move(found));
+}
+
+}  // namespace typed_data
 
 /// What one node of a simulated network gets at each start (docs/reference/networks.md). Copy it or
 /// keep a reference; both are valid until the end of the run. After the node's crash, `send` and
@@ -50,14 +85,33 @@ class Node {
   void sync(std::function<void()> done = [] {}) const { context_->sync(std::move(done)); }
   /// The same without taking any time.
   void sync_now() const { context_->sync_now(); }
+  /// The same two for one member of `kept`, as if it had a file of its own: `sync(&Disk::log)`.
+  template <class Kept, class Part>
+  void sync(
+      Part Kept::*part, std::function<void()> done = [] {}) const {
+    context_->sync_part(write_of(part), std::move(done));
+  }
+  template <class Kept, class Part>
+  void sync_now(Part Kept::*part) const {
+    context_->sync_part_now(write_of(part));
+  }
+
+  /// As in ApiEnvironment.
+  [[nodiscard]] bool buggify(std::string_view name) const { return context_->buggify(name); }
+  void sometimes(std::string_view name, bool condition) const {
+    context_->sometimes(name, condition);
+  }
 
   /// `read` returns a little plain data, for failures and for the invariant of the nodes.
   template <class Read>
   void state(Read read) const {
     using State = std::decay_t<std::invoke_result_t<Read&>>;
-    context_->offer_state({std::move(read), [](const std::any& state) {
-                             return message_text(std::any_cast<const State&>(state));
-                           }});
+    context_->offer_state(
+        {std::move(read),
+         [](const std::any& state) { return message_text(std::any_cast<const State&>(state)); },
+         [](const std::any& state) {
+           return typed_data::raft_members(std::any_cast<const State&>(state));
+         }});
   }
 
   void send(int to, Message message) const {
@@ -90,6 +144,13 @@ class Node {
   [[nodiscard]] std::uint64_t random() const { return context_->random(); }
 
  private:
+  template <class Kept, class Part>
+  [[nodiscard]] NodeContext::DurableWrite write_of(Part Kept::*part) const {
+    return [part, copy = kept<Kept>().*part](std::any& durable) {
+      (durable.has_value() ? std::any_cast<Kept&>(durable) : durable.emplace<Kept>()).*part = copy;
+    };
+  }
+
   NodeContext* context_;
   std::vector<int> peers_{};
 };

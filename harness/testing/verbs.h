@@ -242,6 +242,12 @@ class Verbs {
     table_.contract = table_.contract.with(field, given);
     return *this;
   }
+  /// Sets a list of the contract's dictionary: `.dictionary("sizes", {4096})`.
+  template <class Word>
+  Verbs& dictionary(const std::string& list, std::initializer_list<Word> words) {
+    return contract("dictionary",
+                    table_.contract["dictionary"].with(list, typed_data::to_datum(words)));
+  }
   /// Lets calls overlap.
   Verbs& thread_safe() {
     table_.is_thread_safe = true;

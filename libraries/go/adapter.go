@@ -135,7 +135,7 @@ func (a *adapter) describe() (_ object, err error) {
 	api["options"], api["clock"], api["probes"] = a.drawn, a.options.Clock, true
 	api["disposable"], api["owned"] = a.options.Disposable || inFolder, a.options.Disposable || inFolder
 	api["cascade"] = a.store.isMap() && contract.TTLMillis == 0 && contract.Durability != "sync"
-	api["overlaps"], api["stretches"], api["nests"] = a.overlaps(), "sequential", true
+	api["overlaps"], api["stretches"], api["nests"], api["points"] = a.overlaps(), "sequential", true, true
 	if a.overlaps() {
 		api["stretches"], api["bursts"] = "overlapping", true
 	}
@@ -200,6 +200,7 @@ func (a *adapter) secondStore() (second *store, err error) {
 
 func (a *adapter) reset(r *request) (_ object, err error) {
 	env := &Env{}
+	points.beginRun()
 	if r.API != nil {
 		// With a prefix the store has other data, which a moved clock could expire.
 		env.chosen, env.movesClock = r.API.Options, a.options.Clock && r.API.Prefix == ""
@@ -220,6 +221,7 @@ func (a *adapter) reset(r *request) (_ object, err error) {
 }
 
 func (a *adapter) endRun() {
+	points.disarm()
 	a.written.Range(func(key, _ any) bool {
 		a.warn("removing a key", a.store.removeKey(key.(string)))
 		a.written.Delete(key)

@@ -34,6 +34,9 @@ type Contract struct {
 	Watch            []string `json:"watch"`
 	Untested         []string `json:"untested"`
 
+	Points     []string    `json:"points,omitempty"` // names of Buggify and Sometimes that some run has to reach
+	Dictionary *Dictionary `json:"dictionary,omitempty"`
+
 	// Of a set of nodes: see docs/reference/networks.md.
 	Links           string `json:"links,omitempty"` // datagram, ordered, at-least-once, reliable, fifo or tcp
 	Restarts        *bool  `json:"restarts,omitempty"`
@@ -45,6 +48,15 @@ type Contract struct {
 	Tolerates     *int     `json:"tolerates,omitempty"`       // so many nodes may stay down or cut off while the others serve
 	TakesNode     []string `json:"takes_node,omitempty"`      // the names of Ways with MaintainNode
 	RemovesNode   []string `json:"removes_node,omitempty"`    // the same, if that node need not serve afterwards
+	Raft          bool     `json:"raft,omitempty"`            // checks each OfferState by the rules of Raft
+}
+
+// Dictionary has the store's own keys, values, sizes and durations. Runs use them and their neighbours.
+type Dictionary struct {
+	Keys            []string `json:"keys,omitempty"`
+	Values          []string `json:"values,omitempty"`
+	Sizes           []int    `json:"sizes,omitempty"` // in bytes
+	DurationsMillis []int    `json:"durations,omitempty"`
 }
 
 // Bool returns a pointer to b, for the fields whose default is not false.

@@ -19,6 +19,7 @@ type Env struct {
 	kept       keptResults  // they outlast a reopening
 
 	nodes      *nodeSet // set by Nodes
+	network    *network // once they have begun to start
 	invariants []func(after, before []any) error
 	seed       uint32
 	traces     bool

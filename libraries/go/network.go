@@ -19,6 +19,7 @@ type network struct {
 	test      supervisor
 	scheduler scheduler
 	nodes     []*nodeState
+	current   *nodeState  // the one whose code is running, or ran last
 	described description // the first table of node 0
 	links     [][]link
 	queue     eventQueue
@@ -45,6 +46,7 @@ type network struct {
 	inspected            []*nodeState // nil once their states have been read
 	boundReadStates      func()       // saves an allocation for each event
 	checksVerb           bool
+	watchedFields        []any // of each state, for the harness to check
 	noted                int
 
 	failure   error
@@ -71,6 +73,9 @@ type networkResponse struct {
 	Sends    [][]any    `json:"sends"`
 	Receipts [][]any    `json:"receipts"`
 	Notes    [][]any    `json:"notes,omitempty"`
+	Fired    [][]any    `json:"fired,omitempty"`
+	Watched  [][]any    `json:"watched,omitempty"`
+	Points   [][]any    `json:"points,omitempty"`
 	Syncs    bool       `json:"syncs,omitempty"`
 	Broken   []any      `json:"broken,omitempty"`
 	Failure  []any      `json:"failure,omitempty"`
@@ -79,7 +84,7 @@ type networkResponse struct {
 }
 
 func (r *networkResponse) clearLists() {
-	r.Passed, r.Notes = nil, nil
+	r.Passed, r.Notes, r.Fired, r.Watched = nil, nil, nil, nil
 	r.At, r.Ended, r.Hits, r.Sends, r.Receipts = []int64{}, [][]any{}, []int{}, [][]any{}, [][]any{}
 }
 
@@ -96,12 +101,13 @@ func startNetwork(env *Env, test supervisor, inBubble bool) (*network, error) {
 		ballast = make([]byte, 8<<20)
 	})
 	n := &network{env: env, test: test, moved: map[string]whereabouts{}}
+	env.network = n
 	n.journal, _ = os.OpenFile(env.journal, os.O_WRONLY|os.O_APPEND, 0) // nil if there is none
 	n.told.clearLists()
 	n.boundReadStates = n.readStates
 	n.states, n.statesBefore = make([]any, env.nodes.count), make([]any, env.nodes.count)
 	for id := 0; id < env.nodes.count; id++ {
-		empty := disk{syncMillis: 1, durable: keptCopy{kept: env.nodes.newKept()}}
+		empty := disk{syncMillis: 1, durable: env.nodes.newKept()}
 		n.nodes = append(n.nodes, &nodeState{id: id, kept: env.nodes.newKept(), disk: empty})
 		n.links = append(n.links, make([]link, env.nodes.count))
 	}
@@ -190,6 +196,7 @@ func (n *network) perform(steps []any) networkResponse {
 	defer n.lock.Unlock()
 	told := n.told
 	told.Now = [2]int64{n.tick, n.clock}
+	told.Points = points.takeRows()
 	told.Full = len(n.queue.events) >= stormEvents
 	n.told.clearLists()
 	return told
@@ -226,14 +233,20 @@ func (n *network) step(step Args) {
 	case "call":
 		n.addCall(node, step.Int(2), callOf(step[3].([]any)))
 	case "link":
-		n.links[node.id][step.Int(2)].rule = &rule{mode: step.String(3), ms: step.int64(4), count: step.Int(5), fault: step.Int(6)}
+		given := &rule{mode: step.String(3), delays: step[4:5], count: step.Int(5), fault: step.Int(6)}
+		if len(step) > 7 {
+			given.delays = step[7].([]any)
+		}
+		n.links[node.id][step.Int(2)].rule = given
 	case "heal":
 		n.heal(&n.links[node.id][step.Int(2)])
 	case "crash":
 		n.crash(node, step[2] == true)
 	case "start":
 		if len(step) > 2 && step[2] == true {
-			node.kept = node.life.copyOfKept(node.disk.durable.kept)
+			node.kept = node.life.copyOfKept(node.disk.durable)
+		} else {
+			node.disk.durable = node.life.copyOfKept(node.kept)
 		}
 		n.start(node)
 		n.inspect(node)
@@ -241,6 +254,10 @@ func (n *network) step(step Args) {
 		node.disk.syncMillis = step.int64(2)
 	case "check":
 		n.checksVerb = true
+	case "points":
+		points.apply(step[2].([]any))
+	case "watch":
+		n.watchedFields = step[2].([]any)
 	case "pause":
 		node.isPaused = true
 	case "resume":
@@ -280,7 +297,7 @@ func (n *network) isMet() bool {
 }
 
 func (n *network) mark(node *nodeState) {
-	if n.env.marks {
+	if n.current = node; n.env.marks {
 		markOutput(fmt.Sprintf("node %d %d %d", n.tick, n.clock, node.id))
 	}
 	if n.journal != nil {

@@ -24,9 +24,9 @@ type link struct {
 
 type rule struct {
 	mode         string
-	ms           int64
+	delays       Args // that its messages take in turn
 	count, fault int
-	hasHit       bool
+	messages     int // that it has met
 }
 
 // spareMessage returns an event for send. If it has been used before, it has room for a message.
@@ -101,7 +101,7 @@ func (n *network) route(e *event) {
 		n.post(e, usual)
 		return
 	}
-	switch late := n.clock + 1 + rule.ms; rule.mode {
+	switch late := n.clock + 1 + rule.delays.int64(rule.messages%len(rule.delays)); rule.mode {
 	case "delay":
 		if link.floor = usual; late > usual {
 			link.floor = late
@@ -115,8 +115,8 @@ func (n *network) route(e *event) {
 		n.post(e, usual)
 		n.post(&again, late)
 	}
-	if !rule.hasHit {
-		rule.hasHit, n.told.Hits = true, append(n.told.Hits, rule.fault)
+	if rule.messages++; rule.messages == 1 {
+		n.told.Hits = append(n.told.Hits, rule.fault)
 	}
 	if rule.count--; rule.count == 0 {
 		link.rule = nil

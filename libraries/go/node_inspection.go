@@ -92,6 +92,9 @@ func (n *network) readStates() {
 			if n.states[node.id] = l.state(); n.env.traces {
 				l.noteState(textOf(n.states[node.id]))
 			}
+			if n.watchedFields != nil {
+				l.watch(n.states[node.id])
+			}
 		}
 	}
 	for _, invariant := range n.env.invariants {

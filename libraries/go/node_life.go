@@ -42,6 +42,8 @@ type life struct {
 	cancel    func()
 
 	lastSyncDue int64
+	syncing     [][]diskWrite // of each sync that has not ended: its write, and then those that have overtaken it
+	watched     watchedState
 	state       func() any // returns a pointer to a copy
 	stateText   string
 	invariants  []string // the ways of that verb

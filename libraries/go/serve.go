@@ -36,6 +36,7 @@ type request struct {
 	Delete, Burst, Stop            bool
 	Calls                          []call
 	Order                          []int
+	Points                         []any
 	Steps                          any   // lists decode faster without reflection
 	CallTimeout                    int64 `json:"call_timeout_ms"`
 	Deadline                       int64 `json:"deadline_ms"`
@@ -194,7 +195,12 @@ func (s *server) perform(client string, r *request) (object, error) {
 	case "close":
 		return object{"resume": ""}, nil
 	case "calls":
-		return object{"api": s.store.answerCalls(r)}, nil
+		points.apply(r.Points)
+		api := s.store.answerCalls(r)
+		if rows := points.takeRows(); rows != nil {
+			api["points"] = rows
+		}
+		return object{"api": api}, nil
 	case "network":
 		if s.store.network != nil {
 			return s.store.network.answer(r.Steps.([]any), time.Duration(r.Deadline)*time.Millisecond), nil

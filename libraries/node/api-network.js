@@ -7,13 +7,15 @@ const {inspect} = require('node:util');
 const {markOutput, problemOf, strays} = require('./api-errors.js');
 const idle = require('./api-idle.js');
 const {Event, NodeState, deepCopy} = require('./api-node.js');
+const {points} = require('./api-points.js');
 const {UNTRACKED, EventQueue, real, resetRuntime, runtime} = require('./api-runtime.js');
 const {OpenStore, SKIPPED, isPromise} = require('./api-store.js');
+const {STORM, StormWatch} = require('./api-storm.js');
 const {AdapterError} = require('./api-values.js');
 const {Rejected} = require('./causalcheck.js');
 
 /** @typedef {import('./api-errors.js').Problem} Problem */
-/** @typedef {{mode: string, ms: number, count: number, fault: number, hasHit: boolean}} Rule */
+/** @typedef {{mode: string, ms: number, count: number, fault: number, delays?: number[], messages: number}} Rule */
 /** @typedef {{from: number, to: NodeState, rule?: Rule, floor: number, delayed: Event[], connection: number, known: number}} Link */
 /**
  * @typedef {object} OpenCall
@@ -27,7 +29,6 @@ const {Rejected} = require('./causalcheck.js');
 
 const NODES_MAX = 16;
 const SENDS_TRACED = 20000;
-const STORM = {depth: 8, sends: 10000, events: 1000000, slowSends: 100, slowGrowth: 4, slowDoublings: 5};
 const DEADLINE_SHARE = 0.8;
 const EVENTS_PER_CLOCK_READ = 16;
 const WAITS_BEFORE_DEADLINE = 1000;  // in one event
@@ -62,19 +63,17 @@ class Network {
   /** @type {unknown[]} */
   #states;
   #invariant;
+  /** @type {string[] | undefined} the fields of each state that the harness checks */
+  #watched;
   /** Whether inspections call the verb `invariant`. */
   #checks = false;
   /** @type {{tick: number, ways: number, outcomes: {result?: unknown, error?: unknown}[]} | undefined} such calls that are under way */
   #asked;
   #depth = 0;
   #deepest = 0;
-  /** The deep sends of one millisecond, and those of the busy ones right before it. */
-  #burst = {at: 0, sends: 0, earlier: 0};
-  #burstMax = STORM.sends;
+  #storm = new StormWatch();
   /** @type {number | undefined} */
   #journal;
-  /** @type {number[]} */
-  #sendsByDepth = [0];
   /** Why the run cannot be simulated any further. */
   #lost = '';
   #deadline = Infinity;
@@ -95,7 +94,7 @@ class Network {
   #told = Network.#nothingTold();
 
   static #nothingTold() {
-    return {at: [], ended: [], passed: [], hits: [], sends: [], receipts: [], notes: [], broken: undefined, failure: undefined, storm: undefined};
+    return {at: [], ended: [], passed: [], hits: [], sends: [], receipts: [], notes: [], fired: [], watched: [], broken: undefined, failure: undefined, storm: undefined};
   }
 
   /** @param {number} count @param {(node: any) => any} start @param {{invariant?: Function}} [declared] */
@@ -120,7 +119,8 @@ class Network {
     this.seed = seed;
     this.#traces = trace;
     this.#marks = marks;
-    this.#burstMax = burst;
+    this.#storm.burstMax = burst;
+    points.network = this;
     if (existsSync(journal)) this.#journal = openSync(journal, 'a');
     idle.watch();
     await this.#simulate(async () => {
@@ -146,7 +146,7 @@ class Network {
     this.#told = Network.#nothingTold();
     if (this.#lost) return {outcome: 'info', text: this.#lost};
     return {api: {...told, now: [this.#tick, this.clock], timers: this.#timers, depth: this.#deepest, syncs: this.hasSyncs,
-                  full: this.queue.size >= STORM.events}};
+                  full: this.queue.size >= STORM.events, points: points.takeRows()}};
   }
 
   async close() {
@@ -208,15 +208,8 @@ class Network {
     this.#lost ||= `the network cannot simulate n${this.current.id}: it ${what}`;
   }
 
-  /** With slow handlers, a storm reaches the request's deadline before its limit. */
   #giveUp() {
-    const sends = this.#sendsByDepth, depth = sends.length - 1, latest = Math.max(...sends.slice(-2));
-    let doublings = 0;
-    for (let earlier = depth - 1, count = latest; earlier > 0; --earlier) {
-      if (2 * sends[earlier] <= count) [count, doublings] = [sends[earlier], doublings + 1];
-    }
-    const hasGrown = latest >= Math.max(STORM.slowSends, STORM.slowGrowth * sends[depth >> 1]) && doublings >= STORM.slowDoublings;
-    if (depth >= STORM.depth && hasGrown) this.#told.storm ??= this.current.id;
+    if (this.#storm.isGrowing()) this.#told.storm ??= this.current.id;
     else this.#lost ||= 'the handlers of the nodes return, but together they need longer than --call-timeout';
   }
 
@@ -254,7 +247,7 @@ class Network {
     const node = this.nodes[a];
     switch (what) {
       case 'link':
-        this.links[a][b].rule = {mode: rest[0], ms: rest[1], count: rest[2], fault: rest[3], hasHit: false};
+        this.links[a][b].rule = {mode: rest[0], ms: rest[1], count: rest[2], fault: rest[3], delays: rest[4], messages: 0};
         return undefined;
       case 'heal':
         return this.#heal(this.links[a][b]);
@@ -267,6 +260,11 @@ class Network {
         return undefined;
       case 'check':
         this.#checks = true;
+        return undefined;
+      case 'points':
+        return points.apply(b);
+      case 'watch':
+        this.#watched = b;
         return undefined;
       case 'pause':
         node.isPaused = true;
@@ -311,6 +309,11 @@ class Network {
     if (this.#traces && ++this.#notes <= SENDS_TRACED) this.#trace('notes', node.id, kind, text);
   }
 
+  /** @param {number} number of an armed point */
+  noteFired(number) {
+    this.#trace('fired', this.current.id, number);
+  }
+
   /** Returns false if the verb `invariant` has left something to wait for. @param {NodeState} node */
   #inspect(node) {
     const {life} = node;
@@ -328,6 +331,8 @@ class Network {
   #takeState(node, state) {
     const text = this.#traces ? textOf(state) : undefined;
     if (text !== node.life.stateText) this.note(node, 'state', (node.life.stateText = text));
+    const changed = this.#watched && node.changedFields(Object(state), this.#watched);
+    if (changed) this.#told.watched.push([this.#tick, this.clock, node.id, changed]);
     if (!this.#invariant) return;
     const before = this.#states.slice();
     this.#states[node.id] = deepCopy(state) ?? null;
@@ -397,17 +402,15 @@ class Network {
     const {rule} = link, sent = ++this.#tick, depth = this.#depth + 1, isTraced = this.#traces && ++this.#sends <= SENDS_TRACED;
     if (isTraced) this.#trace('sends', from.id, to, rule?.fault ?? 0, textOf(message));
     const traced = isTraced ? sent : 0;
-    const usual = Math.max(this.clock + 1, link.floor), late = this.clock + 1 + (rule?.ms ?? 0);
+    const usual = Math.max(this.clock + 1, link.floor), late = this.clock + 1 + (rule?.delays?.[rule.messages % rule.delays.length] ?? rule?.ms ?? 0);
     if (!rule || rule.mode === 'copy') this.#post(link, usual, message, traced);
     if (rule) {
       if (rule.mode === 'delay') this.#post(link, (link.floor = Math.max(usual, late)), message, traced);
       else if (rule.mode !== 'drop') this.#post(link, late, message, traced);
-      if (!rule.hasHit) this.#told.hits.push(rule.fault);
-      rule.hasHit = true;
+      if (rule.messages++ === 0) this.#told.hits.push(rule.fault);
       if (--rule.count === 0) link.rule = undefined;
     }
-    this.#sendsByDepth[depth] = (this.#sendsByDepth[depth] ?? 0) + 1;
-    this.#watchForStorm(from, depth);
+    if (this.#storm.countSend(depth, this.clock) || this.queue.size >= STORM.events) this.#told.storm ??= from.id;
     const until = this.#until;
     if (until.node !== from.id || (until.what !== 'send' && until.what !== 'crash')) return;
     if (--until.left === 0 && until.what === 'crash') from.die();
@@ -423,16 +426,6 @@ class Network {
     event.sent = sent;
     this.queue.add(event);
     if (due > this.clock + 1) link.delayed.push(event);
-  }
-
-  /** @param {NodeState} from @param {number} depth */
-  #watchForStorm(from, depth) {
-    if (depth >= STORM.depth && this.#burst.at !== this.clock) {
-      const {at, sends, earlier} = this.#burst;
-      this.#burst = {at: this.clock, sends: 0, earlier: at + 1 === this.clock && sends > STORM.sends ? earlier + sends : 0};
-    }
-    const isLong = depth >= STORM.depth && this.#burst.earlier + ++this.#burst.sends > this.#burstMax;
-    if (isLong || this.queue.size >= STORM.events) this.#told.storm ??= from.id;
   }
 
   /** @param {Event} event */
@@ -452,7 +445,7 @@ class Network {
     if (ms > timers[1]) timers[1] = ms;
     timer.due = this.clock + ms;
     this.queue.add(timer);
-    this.#watchForStorm(timer.node, 0);
+    if (this.queue.size >= STORM.events) this.#told.storm ??= timer.node.id;
   }
 
   /** @param {Event} timer @param {number} period */

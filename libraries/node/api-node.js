@@ -2,6 +2,7 @@
 'use strict';
 
 const {types} = require('node:util');
+const {points} = require('./api-points.js');
 const {EPOCH_MS} = require('./api-runtime.js');
 const {AdapterError} = require('./api-values.js');
 
@@ -13,8 +14,11 @@ const {AdapterError} = require('./api-values.js');
  * @property {Function} [onConnect]
  * @property {() => unknown} [state]
  * @property {string} [stateText] the last one that was traced
+ * @property {Record<string, unknown>} [watched] the last fields that were reported
  * @property {number} syncDue of its last sync
+ * @property {Write[][]} syncing of each sync that has not ended: its write, and then those that have overtaken it
  */
+/** @typedef {(durable: object) => object} Write */
 
 const CRYPTO_SALT = 0x5bd1e995;
 const NESTING_MAX = 1000;
@@ -77,7 +81,7 @@ function mix(x) {
 }
 
 /** @param {boolean} isAlive @returns {Life} */
-const newLife = (isAlive) => ({isAlive, onMessage: undefined, onConnect: undefined, state: undefined, stateText: undefined, syncDue: 0});
+const newLife = (isAlive) => ({isAlive, onMessage: undefined, onConnect: undefined, state: undefined, stateText: undefined, watched: undefined, syncDue: 0, syncing: []});
 
 class NodeState {
   life = newLife(false);
@@ -91,9 +95,9 @@ class NodeState {
   keepsMessages = false;
   skew = 0;
   syncMs = 1;
+  /** @type {Record<string, unknown>} */
   #kept = {};
-  #copies = 0;
-  #durable = {number: 0, kept: {}};
+  #durable = {};
   #drawn = {at: 0, count: 0};
   #drawnByCrypto = {at: 0, count: 0};  // apart, so that a library's ids do not shift `random`
 
@@ -106,7 +110,8 @@ class NodeState {
 
   /** Begins a life, and returns what the user's code gets. @param {boolean} isSynced @returns {import('./api').Node<any, any>} */
   revive(isSynced) {
-    if (isSynced) this.#kept = deepCopy(this.#durable.kept);
+    if (isSynced) this.#kept = deepCopy(this.#durable);
+    else this.#durable = deepCopy(this.#kept);
     const life = (this.life = newLife(true)), {network} = this;
     const after = (/** @type {number} */ ms, /** @type {() => unknown} */ fire) => this.timer(life, ms, fire, false);
     const {now, monotonic, random} = (this.world = {
@@ -124,33 +129,60 @@ class NodeState {
       onConnect: (handler) => void (life.onConnect = handler),
       every: (ms, fire) => this.timer(life, ms, fire, true),
       sleep: (ms) => new Promise((resolve) => after(ms, () => resolve())),
-      sync: (/** @type {any} */ done = undefined) => /** @type {any} */ (done === undefined ? new Promise((end) => this.#sync(life, end)) : this.#sync(life, done)),
-      syncNow: () => void (life.isAlive && this.#makeDurable(this.#copyKept())),
+      sync: (/** @type {any[]} */ ...given) => {
+        const [part, done] = typeof given[0] === 'string' ? given : [undefined, given[0]];
+        return /** @type {any} */ (done === undefined ? new Promise((end) => this.#sync(life, part, end)) : this.#sync(life, part, done));
+      },
+      syncNow: (part) => void (life.isAlive && this.#syncNow(life, part)),
+      buggify: (name) => life.isAlive && points.buggify(name),
+      sometimes: (name, condition) => void (life.isAlive && points.sometimes(name, condition)),
     };
   }
 
-  #copyKept() {
+  /** @param {string} [part] @returns {Write} */
+  #writeOf(part) {
     this.network.hasSyncs = true;
-    return {number: ++this.#copies, kept: deepCopy(this.#kept)};
+    const copy = deepCopy(part === undefined ? this.#kept : this.#kept[part]);
+    return (durable) => (part === undefined ? copy : {...durable, [part]: copy});
   }
 
-  /** @param {{number: number, kept: {}}} copy */
-  #makeDurable(copy) {
-    if (copy.number > this.#durable.number) this.#durable = copy;
+  /** @param {Write[]} writes */
+  #makeDurable(writes) {
+    for (const write of writes) this.#durable = write(this.#durable);
     this.network.note(this, 'synced');
   }
 
-  /** @param {Life} life @param {Function} done */
-  #sync(life, done) {
-    if (typeof done !== 'function') throw new TypeError('sync takes a function, or nothing');
+  /** @param {Life} life @param {unknown} part */
+  #syncNow(life, part) {
+    const write = this.#writeOf(typeof part === 'string' ? part : undefined);
+    this.#makeDurable([write]);
+    for (const writes of life.syncing) writes.push(write);
+  }
+
+  /** @param {Life} life @param {string | undefined} part @param {Function} done */
+  #sync(life, part, done) {
+    if (typeof done !== 'function') throw new TypeError('sync takes the name of a part of kept, a function, both or nothing');
     if (!life.isAlive) return;
-    const {network} = this, copy = this.#copyKept();
+    const {network} = this;
+    life.syncing.push([this.#writeOf(part)]);
     network.note(this, 'sync');
     life.syncDue = Math.max(life.syncDue, network.clock + this.syncMs);
     network.queue.add(new Event(this, life.syncDue, () => {
-      this.#makeDurable(copy);
+      this.#makeDurable(life.syncing.shift() ?? []);
       return done();
     }));
+  }
+
+  /** Those of `names` that `state` has, unless they are as last time. @param {Record<string, unknown>} state @param {string[]} names */
+  changedFields(state, names) {
+    /** @type {Record<string, unknown>} */
+    const fields = {};
+    for (const name of names) {
+      const own = name in state ? name : name.replace(/_(.)/, (_, letter) => letter.toUpperCase());
+      if (own in state) fields[name] = typeof state[own] === 'bigint' ? Number(state[own]) : state[own] ?? null;
+    }
+    const last = this.life.watched;
+    return last && names.every((name) => last[name] === fields[name]) ? undefined : (this.life.watched = fields);
   }
 
   /** What its code writes from now on is lost. */

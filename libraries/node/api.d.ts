@@ -57,6 +57,8 @@ export interface Contract {
   restarts?: boolean;
   /** A crash of one of `nodes` undoes all changes of its `kept` since its last finished sync. */
   kept_needs_sync?: boolean;
+  /** Checks the `state` of each node by the rules of Raft; see docs/reference/networks.md#raft. */
+  raft?: boolean;
   /** How many `nodes` may stay down or cut off while the others serve. */
   tolerates?: number;
   /** The ways of `maintain` that get the id of a node. */
@@ -93,6 +95,10 @@ export interface Contract {
   duplicates?: boolean;
   redelivery_ms?: number;
   lag_ms?: number;
+  /** Names of `buggify` and `sometimes` that some run has to reach. */
+  points?: string[];
+  /** The store's own keys, values, sizes in bytes and durations in milliseconds. Runs use them and their neighbours. */
+  dictionary?: {keys?: (string | number)[], values?: Value[], sizes?: number[], durations?: number[]};
   /** The gaps that `strict` accepts, as its message names them. */
   untested?: string[];
   /** docs/reference/tables.md#watches says what each word means. */
@@ -214,19 +220,28 @@ export type Checked<T> = T extends unknown
 export type Maker<T, Arguments extends unknown[] = []> = ((environment: Environment, ...more: Arguments) => Soon<T>) &
   ([T] extends [Checked<T>] ? unknown : (...given: any[]) => Soon<Checked<T>>);
 
+/** See docs/guide/points.md. */
+export interface Points {
+  /** Usually false. When the test makes it true, the store takes a rare path, such as failing this write. */
+  buggify(name: string): boolean;
+  /** Names a condition that has to be true in some run. */
+  sometimes(name: string, condition: unknown): void;
+}
+
 /** What one node of a simulated network gets at each start. While it runs, the timers, clocks and random numbers of Node.js are its own. */
-export interface Node<Message = any, Kept = any> {
+export interface Node<Message = any, Kept = any> extends Points {
   /** Its number, from 0. */
   readonly id: number;
   /** The numbers of the other nodes. */
   readonly peers: number[];
   /** Plain data that survives a restart. It is an empty object at first. */
   readonly kept: Kept;
-  /** Starts to make `kept` durable, as it is now. Syncs end in order. See `Contract.kept_needs_sync`. */
-  sync(): Promise<void>;
+  /** Starts to make `kept`, or one member of it, durable as it is now. Syncs end in order. See `Contract.kept_needs_sync`. */
+  sync(part?: keyof Kept & string): Promise<void>;
   sync(done: () => unknown): void;
-  /** Makes `kept` durable at once. */
-  syncNow(): void;
+  sync(part: keyof Kept & string, done: () => unknown): void;
+  /** The same at once. */
+  syncNow(part?: keyof Kept & string): void;
   /** Sends a copy of `message`. */
   send(to: number, message: Message): void;
   onMessage(handler: (from: number, message: Message) => unknown): void;
@@ -259,7 +274,7 @@ export interface NetworkContract<State = any> extends Contract {
 }
 
 /** What a store is made from. A store that is reopened gets the same again. */
-export interface Environment {
+export interface Environment extends Points {
   /** Nodes on a simulated network, to be returned in place of a table. `start` is called again after each crash. */
   nodes<Message = any, Kept = any, State = any>(
     count: number, start: (node: Node<Message, Kept>) => Soon<NodeVerbs<State>>, contract?: NetworkContract<State>): Verbs;

@@ -11,6 +11,7 @@ const clock = require('./api-clock.js');
 const {Skip, errorFields, factsOf, failsTest, strays, markOutput} = require('./api-errors.js');
 const {OwnModel, hasMap} = require('./api-model.js');
 const {Network} = require('./api-network.js');
+const {points} = require('./api-points.js');
 const {replaceFunctions, runtime} = require('./api-runtime.js');
 const {OpenStore, functionOf, isPromise} = require('./api-store.js');
 
@@ -144,6 +145,8 @@ class ApiAdapter {
       nodes: (count, start, contract) => new Network(count, start, contract),
       /** @type {(object: any, methods: any) => any} */
       gated: (object, methods) => (this.isSimulated ? require('./simulation.js').gated(object, methods) : object),
+      buggify: points.buggify.bind(points),
+      sometimes: points.sometimes.bind(points),
       get folder() {
         const parent = (!adapter.isInFolder && process.env.CAUSALCHECK_FOLDER) || os.tmpdir();
         if (folder === undefined) adapter.#folders.push(folder = fs.mkdtempSync(path.join(parent, 'store-')));
@@ -244,7 +247,7 @@ class ApiAdapter {
     return {...hello, near_misses: undefined, ...(this.isInFolder && {folder: true, closes: true, remounts: true}),
             served_by: {...base._servedBy('api', table), helpers},
             api: {...offer, options: this.#options, disposable, owned: disposable, probes: true, overlaps: true, cascade,
-                  clock: clock.isInstalled(), stretches: 'overlapping', bursts: true, nests: true, drains: false, reads_nodes: true}};
+                  clock: clock.isInstalled(), stretches: 'overlapping', bursts: true, nests: true, drains: false, reads_nodes: true, points: true}};
   }
 
   #removeFolders() {
@@ -254,6 +257,7 @@ class ApiAdapter {
   async #endRun() {
     const store = this.#store, plain = this.#plain;
     this.#store = this.#model = this.#plain = undefined;
+    points.endRun();
     await plain?.answer({id: 0, op: 'shutdown'});
     strays.listeners.clear();
     const warning = await this.#close(store);
@@ -269,6 +273,7 @@ class ApiAdapter {
   /** @param {any} request */
   async #reset(request) {
     const warning = await this.#endRun();
+    points.beginRun();
     const place = this.isInFolder ? this.#mounted : undefined;
     const store = (this.#store = await this.#open(request.api?.options ?? {}, request.api?.prefix ?? '', place, request.api));
     if (request.api) return {api: store.offer, ...warning};
@@ -290,8 +295,9 @@ class ApiAdapter {
     if (!store) throw new Error('the store is not open');
     switch (request.op) {
       case 'calls': {
+        points.apply(request.points);
         const api = await store.stretch(request.calls, request.order, this.isSimulated ? Infinity : request.call_timeout_ms, request.burst);
-        return {api: this.isSimulated ? {...api, times: api.times?.map((ms) => ms + HISTORY_AHEAD_MS)} : api};
+        return {api: {...api, points: points.takeRows(), times: this.isSimulated ? api.times?.map((ms) => ms + HISTORY_AHEAD_MS) : api.times}};
       }
       case 'network':
         return /** @type {any} */ (store).perform(request.steps, request.deadline_ms);

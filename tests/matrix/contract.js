@@ -2,7 +2,7 @@
 'use strict';
 
 const fs = require('node:fs');
-const {serve} = require('../../libraries/node/api');
+const {serve, Rejected} = require('../../libraries/node/api');
 const {replica} = require('../network/last_writer');
 const {majorityStore} = require('../network/majority');
 
@@ -112,6 +112,12 @@ const STORES = {
       return () => all.delete(one);
     },
   }),
+  points: (map, env) => ({...on(map), contract: {points: ['write fails']}, put(key, value) {
+    const fails = env.buggify('write fails');
+    if (bug || !fails) map.set(key, value);
+    if (fails) throw new Rejected('the disk is full');
+  }}),
+  dictionary: (map) => ({...on(map), get: (key) => (bug && key === 'manifest0' ? undefined : map.get(key)), contract: {dictionary: {keys: ['manifest']}}}),
   consistency: () => ({...followers(), contract: {consistency: 'causal'}}),
   scope: () => ({...followers(), contract: {consistency: 'causal', scope: 'namespace'}}),
   siblings: () => ({...followers(), contract: {consistency: 'causal', siblings: true}}),
@@ -124,6 +130,9 @@ const STORES = {
   takes_node: (map, env) => majorityStore(env, 'linearizable', [bug && 'pings-badly']),
   removes_node: (map, env) => majorityStore(env, 'eventual', [bug && 'removes-another']),
   state: (map, env) => majorityStore(env, 'causal', [bug && 'miscounts']),
+  raft: (map, env) => env.nodes(3, (node) => ({...replica(node, () => false), state: () => ({
+    role: node.id === (bug && node.monotonic() > 50 ? 1 : 0) ? 'leader' : 'follower', term: 1, vote: 0, commitIndex: 0, commitTerm: 0, lastIndex: 0, lastTerm: 0,
+  })}), {consistency: 'causal', raft: true}),
   endless_messages: (map, env) => nodes(env, {endless_messages: false}, (node) => ({
     ...node, onMessage: (handle) => node.onMessage((from, rows) => (handle(from, rows), node.id + from === 1 && node.send(from, []))),
   })),

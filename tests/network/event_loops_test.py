@@ -54,13 +54,16 @@ def drawn_steps(seed: int) -> list[Step]:
 
 
 def with_disks(seed: int) -> list[Step]:
-    """For GOSSIP_DISK: syncs of several lengths overlap the other steps."""
+    """For GOSSIP_DISK: syncs of several lengths, and of parts, overlap the other steps. Delays vary."""
     draws, steps = random.Random(seed), [["check", 0]]
     for step in drawn_steps(seed):
         node = draws.choice(NODES)
         if draws.random() < 0.4:
             steps += [["disk", node, draws.choice([1, 4, 60])], call(node, "DEF"[node], "maintain.poke", draws.choice(NODES))]
-        steps.append([*step, draws.random() < 0.8] if step[0] == "start" else step)
+        if draws.random() < 0.2:
+            steps.append(["points", 0, [[len(steps), "parts", draws.randrange(2), draws.choice(NODES)] if draws.random() < 0.9 else "disarm"]])
+        more = {"start": [draws.random() < 0.8], "link": [[draws.randrange(9) for _ in range(3)]]}
+        steps.append([*step, *more.get(step[0], [])])
     return steps
 
 
@@ -69,7 +72,7 @@ def neutral(told: dict[str, Any]) -> dict[str, Any]:
     ended = [[*one[:5], *(problem[:2] if problem[0] != "threw" else problem[:1] for problem in one[5:])] for one in told.get("ended") or []]
     # C++ skips the reconnect of a client without a session, which means the same as false.
     ended = [[*one[:4], False] if one[5:] and one[5][0] == "skipped" else one for one in ended]
-    same = {name: told.get(name) or [] for name in ("at", "hits", "now", "timers", "receipts", "passed")}
+    same = {name: told.get(name) or [] for name in ("at", "hits", "now", "timers", "receipts", "passed", "fired", "watched", "points")}
     return same | {"ended": ended, "depth": told["depth"], "storm": told.get("storm"), "failure": (told.get("failure") or [])[:2],
                    "sends": [one[:5] for one in told.get("sends") or []], "syncs": bool(told.get("syncs")), "broken": told.get("broken"),
                    "notes": [one if one[3] == "state" else one[:4] for one in told.get("notes") or []]}
@@ -132,6 +135,17 @@ class Conformance(ProgramTest):
         self.assertEqual([told["notes"][-1][2:] for told in self.responses(self.reference, runs, GOSSIP_DISK="1")],
                          [[1, "state", state] for _, _, state in cases])
 
+    def test_an_armed_point_is_true_once_at_its_node_after_its_skips(self):
+        pokes = [step for node in (0, 1, 1, 1) for step in (call(node, "ABC"[node], "maintain.poke", 2), run(1))]
+        (told,) = self.responses(self.reference, [[[["points", 0, [[7, "parts", 1, 1]]], *pokes]]], GOSSIP_DISK="1")
+        self.assertEqual([one[1:] for one in told["fired"]], [[2, 1, 7]])
+        self.assertEqual(told["points"], [["sometimes", "pokes itself", False], ["buggify", "parts", False], ["buggify", "parts", True]])
+
+    def test_a_sync_of_a_part_leaves_the_rest_as_it_was(self):
+        arm, poke = ["points", 0, [[0, "parts", 0, 1]]], call(1, "B", "maintain.poke", 2)
+        steps = [["disk", 1, 10], poke, run(1), arm, poke, run(20), ["crash", 1, False], ["start", 1, True]]
+        self.assertEqual(self.responses(self.reference, [[steps]], GOSSIP_DISK="1")[0]["notes"][-1][2:], [1, "state", "6"])
+
     def assert_same(self, expected: list[dict[str, Any]], got: list[dict[str, Any]]) -> None:
         for number, (one, other) in enumerate(zip(map(neutral, expected), map(neutral, got), strict=True)):
             for name, value in one.items():
@@ -150,6 +164,10 @@ class Conformance(ProgramTest):
         self.assertEqual([neutral(one) for one in untraced], [neutral(one) | {"sends": [], "receipts": []} for one in expected[:6]])
         runs = [[steps[:60], steps[60:]] for steps in map(with_disks, range(15))]
         self.assert_same(*(self.responses(one, runs, GOSSIP_DISK="1") for one in (self.reference, program)))
+        runs = [[[["watch", 0, ["role", "term", "vote", "last_index"]], *with_disks(seed)]] for seed in range(5)]
+        expected, got = (self.responses(one, runs, trace=False, GOSSIP_DISK="1", GOSSIP_WATCH="1") for one in (self.reference, program))
+        self.assertIn({"role": "Leader", "vote": None, "last_index": 1}, [one[3] for told in expected for one in told["watched"]])
+        self.assert_same(expected, got)
         self.agrees_on_long_bursts(program)
         self.keeps_a_journal(program)
 

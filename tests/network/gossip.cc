@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <vector>
@@ -31,7 +32,14 @@ struct Kept {
   int counter = 0;
 };
 
+struct Watched {
+  std::string role{};
+  std::optional<int> vote{};
+  std::size_t last_index = 0;
+};
+
 bool has_disk() { return std::getenv("GOSSIP_DISK") != nullptr; }
+bool is_watched() { return std::getenv("GOSSIP_WATCH") != nullptr; }
 
 class Gossip {
  public:
@@ -68,6 +76,11 @@ class Gossip {
 
   void poke(int node) {
     kept_.counter += node + 1;
+    node_.sometimes("pokes itself", node == node_.id());
+    if (node_.buggify("parts")) {
+      node_.sync(&Kept::log, [this] { kept_.counter += 100; });
+      return node_.sync_now(&Kept::counter);
+    }
     node_.sync([this] { kept_.counter += 100; });
     if (node == 0) node_.sync_now();
   }
@@ -113,6 +126,12 @@ causalcheck::Verbs<Gossip> writes_of(const std::shared_ptr<Gossip>& gossip) {
 causalcheck::ApiTable start(causalcheck::Node<Message>& node) {
   const auto gossip = std::make_shared<Gossip>(node);
   if (has_disk()) node.state([&node] { return node.kept<Kept>().counter; });
+  if (is_watched()) {
+    node.state([&kept = node.kept<Kept>()] {
+      return Watched{kept.counter % 2 == 1 ? "Leader" : "Follower",
+                     kept.starts % 2 == 1 ? std::nullopt : std::optional(1), kept.log.size()};
+    });
+  }
   const auto connect = [gossip, id = node.id()](const std::string&,
                                                 const causalcheck::Datum& given) {
     return writes_of(gossip)
@@ -131,7 +150,7 @@ int main() {
     const auto holds = [](const causalcheck::States<int>&, const causalcheck::States<int>&) {
       return true;
     };
-    causalcheck::ApiTable table = has_disk() ? causalcheck::nodes<Message>(3, &start, holds)
+    causalcheck::ApiTable table = has_disk() && !is_watched() ? causalcheck::nodes<Message>(3, &start, holds)
                                              : causalcheck::nodes<Message>(3, &start);
     table.disposable = true;
     return table;

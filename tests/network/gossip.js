@@ -3,7 +3,7 @@
 
 const {serve, Rejected} = require('../../libraries/node/api');
 
-const HAS_DISK = process.env.GOSSIP_DISK === '1';
+const HAS_DISK = process.env.GOSSIP_DISK === '1', IS_WATCHED = process.env.GOSSIP_WATCH === '1';
 
 serve((env) => env.nodes(3, (node) => {
   const {kept} = node, waiting = new Map();
@@ -48,11 +48,18 @@ serve((env) => env.nodes(3, (node) => {
   const get = () => kept.log.join(',');
   const poke = (n) => {
     kept.counter += n + 1;
+    node.sometimes('pokes itself', n === node.id);
+    if (node.buggify('parts')) {
+      node.sync('log', () => void (kept.counter += 100));
+      node.syncNow('counter');
+      return;
+    }
     node.sync(() => void (kept.counter += 100));
     if (n === 0) node.syncNow();
   };
+  const watched = () => ({role: kept.counter % 2 ? 'Leader' : 'Follower', vote: kept.starts % 2 ? null : 1, lastIndex: kept.log.length});
   const maintain = HAS_DISK ? {poke} : undefined;
   // A session token is the ids of the nodes that the client has been at.
   const connect = (client, token = '') => ({put, maintain, get: (key) => (key === 'token' ? token : get()), close: () => token + node.id});
-  return {put, get, maintain, connect, state: HAS_DISK ? () => kept.counter : undefined};
+  return {put, get, maintain, connect, state: IS_WATCHED ? watched : HAS_DISK ? () => kept.counter : undefined};
 }, {consistency: 'eventual', ...(HAS_DISK && {kept_needs_sync: true, takes_node: ['poke'], invariant: () => true})}), {disposable: true});

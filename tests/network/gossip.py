@@ -1,11 +1,14 @@
 """The nodes of the conformance test. Each language has the same ones: they use all that a node gets, and promise nothing."""
 
 import asyncio
+import enum
 import os
 
 from causalcheck.api import Rejected, serve
 
 HAS_DISK = os.environ.get("GOSSIP_DISK") == "1"
+IS_WATCHED = os.environ.get("GOSSIP_WATCH") == "1"
+Role = enum.Enum("Role", ["Follower", "Leader"])
 
 
 def start(node):
@@ -65,9 +68,15 @@ def start(node):
 
     def poke(n):
         kept["counter"] += n + 1
-        node.sync(lambda: kept.update(counter=kept["counter"] + 100))
-        if n == 0:
-            node.sync_now()
+        node.sometimes("pokes itself", n == node.id)
+        in_parts = node.buggify("parts")
+        node.sync(lambda: kept.update(counter=kept["counter"] + 100), part="log" if in_parts else None)
+        if in_parts or n == 0:
+            node.sync_now(part="counter" if in_parts else None)
+
+    def state():
+        watched = {"role": Role(kept["counter"] % 2 + 1), "vote": None if kept["starts"] % 2 else 1, "last_index": len(log)}
+        return watched if IS_WATCHED else kept["counter"]
 
     maintain = {"poke": poke} if HAS_DISK else None
 
@@ -75,7 +84,7 @@ def start(node):
         """A session token is the ids of the nodes that the client has been at."""
         return {"put": put, "maintain": maintain, "get": lambda key: token if key == "token" else get(key), "close": lambda: f"{token}{node.id}"}
 
-    return {"put": put, "get": get, "maintain": maintain, "connect": connect, "state": (lambda: kept["counter"]) if HAS_DISK else None}
+    return {"put": put, "get": get, "maintain": maintain, "connect": connect, "state": state if HAS_DISK else None}
 
 
 of_disk = {"kept_needs_sync": True, "takes_node": ["poke"], "invariant": lambda states, before: True} if HAS_DISK else {}

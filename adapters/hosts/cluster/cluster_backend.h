@@ -69,6 +69,9 @@ class ClusterBackend final : public Backend,
   [[nodiscard]] Result<Datum> step_model(double state, std::span<const ApiCall> calls) override {
     return program_->api().step_model(state, calls);
   }
+  [[nodiscard]] PointChannel* points() override {
+    return program_ == nullptr ? nullptr : program_->api().points();
+  }
 
   [[nodiscard]] std::optional<std::string> went_down() const override;
   [[nodiscard]] bool adapter_has_exited() const override;

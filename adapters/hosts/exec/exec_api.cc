@@ -272,6 +272,8 @@ Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> call
   const Result<ExecFrame> answer = channel_.ask(session, wait, [&](const ExecCall& id) {
     JsonWriter out = begin_request(id, "calls");
     if (stops) out.key("stop").truth(true);
+    if (const Datum orders = points_->take_orders(armed_in_); !orders.is_null())
+      out.key("points").datum(orders);
     out.key("call_timeout_ms")
         .number(std::chrono::ceil<std::chrono::milliseconds>(call_timeout_).count());
     out.key("calls").open('[');
@@ -291,7 +293,12 @@ Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> call
     }
     return finish_line(out);
   });
-  if (answer.has_error()) return answer.error();
+  if (answer.has_error()) {
+    if (answer.error().code != ErrorCode::kUnavailable)
+      points_->note_lost_response(answer.error().code == ErrorCode::kDeadline);
+    return answer.error();
+  }
+  points_->add_reports(answer->api["points"]);
   const std::vector<Datum>& results = answer->api["results"].items();
   if (results.empty() || results.size() > calls.size()) {
     refuse_response("\"results\" for one or more of them");
@@ -410,6 +417,7 @@ Result<void> ExecApi::run_network(const std::vector<NetworkStep>& steps, Network
   }
   if (std::error_code ignored; !journal_.empty())
     std::filesystem::resize_file(journal_, 0, ignored);
+  points_->add_reports(answer->api["points"]);
   report = read_network_report(answer->api, steps);
   return {};
 }

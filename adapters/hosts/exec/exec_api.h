@@ -13,6 +13,7 @@
 #include "adapters/hosts/exec/exec_channel.h"
 #include "harness/formats/json/json_writer.h"
 #include "harness/store/offers_api.h"
+#include "harness/store/point_channel.h"
 
 namespace causalcheck {
 
@@ -34,6 +35,7 @@ class ExecApi final : public OffersApi {
     return has_thrown_ ? thrown_at_ : "";
   }
 
+  [[nodiscard]] PointChannel* points() override { return points_.get(); }
   [[nodiscard]] bool needs_exclusive_runs() const override;
   void finish_run() override;
   /// Whether a shared disposable store may still hold something of an earlier run.
@@ -62,7 +64,10 @@ class ExecApi final : public OffersApi {
   /// For the store of a cluster that the harness has started.
   void declare_disposable();
   /// Makes this the connection to one more process on the stores of `first`.
-  void share_store_of(const ExecApi& first) { guard_ = first.guard_; }
+  void share_store_of(const ExecApi& first) {
+    guard_ = first.guard_;
+    points_ = first.points_;
+  }
   /// Whether runs have left keys in a store that is the user's.
   [[nodiscard]] bool has_left_keys() const;
   /// Whether other runs or programs are known to use the store.
@@ -85,7 +90,9 @@ class ExecApi final : public OffersApi {
   ExecChannel& channel_;
   const Datum offer_;
   std::shared_ptr<StoreGuard> guard_;  // null without an offer
-  Datum as_sent_{};                    // what the last options changed in the offer
+  std::shared_ptr<PointChannel> points_ = std::make_shared<PointChannel>();
+  std::uint64_t armed_in_ = 0;  // guarded by that
+  Datum as_sent_{};             // what the last options changed in the offer
   Datum offer_of_options_{};
   std::function<void()> before_open_{};
   std::function<Result<void>()> reopen_{};

@@ -63,6 +63,7 @@ std::optional<ExecRequest> table_request_of(const Datum& line) {
   request.stops = line["stop"].is_true();
   request.state = line["state"].number();
   request.network_steps = line["steps"];
+  request.points = line["points"];
   request.calls.reserve(line["calls"].items().size());
   const bool is_burst = line["burst"].is_true();
   for (const Datum& call : line["calls"].items())
@@ -289,7 +290,7 @@ std::string api_answer(std::uint64_t id, const Datum& api) {
   return line + "}\n";
 }
 
-std::string calls_answer(std::uint64_t id, std::span<const ApiCall> calls) {
+std::string calls_answer(std::uint64_t id, std::span<const ApiCall> calls, const Datum& points) {
   std::vector<Datum> results;
   std::vector<Datum> problems;
   std::vector<Datum> times;
@@ -304,6 +305,7 @@ std::string calls_answer(std::uint64_t id, std::span<const ApiCall> calls) {
                  {Datum::of_number(reply.called_ms), Datum::of_number(reply.returned_ms)});
   }
   return api_answer(id, Datum::of_object({{"order", order_of(calls)},
+                                          {"points", points},
                                           {"problems", Datum::of_list(std::move(problems))},
                                           {"results", Datum::of_list(std::move(results))},
                                           {"times", Datum::of_list(std::move(times))}}));

@@ -44,6 +44,7 @@ struct ExecRequest {
   std::vector<ApiCall> calls{};
   double state = 0;
   Datum network_steps{};
+  Datum points{};  // a list of orders
   std::uint32_t network_seed = 0;
   bool traces_messages = false;
   std::uint32_t burst_max = 0;
@@ -69,7 +70,8 @@ struct ExecRequest {
 [[nodiscard]] std::string call_answer(std::uint64_t id, const Call& call, Reply reply);
 [[nodiscard]] std::string api_answer(std::uint64_t id, const Datum& api);
 /// `calls` have their replies, and did not overlap.
-[[nodiscard]] std::string calls_answer(std::uint64_t id, std::span<const ApiCall> calls);
+[[nodiscard]] std::string calls_answer(std::uint64_t id, std::span<const ApiCall> calls,
+                                       const Datum& points);
 [[nodiscard]] std::string commit_answer(std::uint64_t id, const Ack& ack);
 [[nodiscard]] std::string poll_answer(std::uint64_t id, const std::optional<Entry>& entry);
 [[nodiscard]] std::string poll_all_answer(std::uint64_t id,

@@ -29,6 +29,7 @@
 #include "harness/run/schedule/steady_runtime.h"
 #include "harness/store/offers_api.h"
 #include "harness/store/output_marks.h"
+#include "harness/store/point_channel.h"
 #include "harness/store/table/api_backend.h"
 #include "harness/store/table/user_code.h"
 #include "harness/support/current_exception.h"
@@ -223,6 +224,12 @@ class Server {
            (request.op == "calls" || request.op == "model" || request.op == "network");
   }
 
+  [[nodiscard]] Datum take_points() {
+    std::vector<Datum> rows =
+        api_->points() == nullptr ? std::vector<Datum>() : api_->points()->take_reports();
+    return rows.empty() ? Datum() : Datum::of_list(std::move(rows));
+  }
+
   void serve_api(const ExecRequest& request) {
     const std::uint64_t id = request.call.id;
     if (request.stops) std::raise(SIGTRAP);
@@ -234,12 +241,17 @@ class Server {
     if (request.op == "network") {
       std::deque<Invocation> calls;
       NetworkReport report;
-      return give(id, api_->run_network(read_network_steps(request.network_steps, calls), report),
-                  [&] { return api_answer(id, network_report_json(report)); });
+      return give(
+          id, api_->run_network(read_network_steps(request.network_steps, calls), report), [&] {
+            return api_answer(id, network_report_json(report).with("points", take_points()));
+          });
+    }
+    if (PointChannel* const points = api_->points()) {
+      for (const Datum& order : request.points.items()) points->post(order);
     }
     std::vector<ApiCall> calls = request.calls;
     give(id, api_->make_calls(calls), [&](std::size_t made) {
-      return calls_answer(id, {calls.data(), made});
+      return calls_answer(id, {calls.data(), made}, take_points());
     });
   }
 

@@ -15,9 +15,9 @@ namespace causalcheck {
 namespace {
 
 // By the enumerations of NetworkStep.
-constexpr std::array<std::string_view, 12> kStepNames{"run",   "call",    "link",  "heal",
-                                                      "crash", "start",   "pause", "resume",
-                                                      "skew",  "connect", "disk",  "check"};
+constexpr std::array<std::string_view, 14> kStepNames{"run",   "call",  "link",   "heal", "crash",
+                                                      "start", "pause", "resume", "skew", "connect",
+                                                      "disk",  "check", "points", "watch"};
 constexpr std::array<std::string_view, 5> kUntilNames{"", "call", "send", "receipt", "crash"};
 constexpr std::array<std::string_view, 4> kModeNames{"drop", "delay", "reorder", "copy"};
 
@@ -66,6 +66,7 @@ void write_network_step(JsonWriter& out, const NetworkStep& step, bool has_revis
   if (step.kind == kLink) out.number(step.fault);
   if (step.kind == kCrash) out.truth(step.keeps_messages);
   if (step.is_synced) out.truth(true);
+  if (step.list != nullptr) out.datum(*step.list);
   if (step.kind == kCall) write_api_call(out, *step.call, step.client, has_revisions);
 }
 
@@ -89,6 +90,9 @@ NetworkStep read_network_step(const Datum& frame, std::deque<Invocation>& calls)
     step.ms = whole_at<std::int64_t>(frame, 4);
     step.count = whole_at(frame, 5);
     step.fault = whole_at(frame, 6);
+    step.list = &frame.at(7);
+  } else if (step.kind == kPoints || step.kind == kWatch) {
+    step.list = &frame.at(2);
   } else if (step.kind == kSkew || step.kind == kDisk) {
     step.ms = whole_at<std::int64_t>(frame, 2);
   }
@@ -108,6 +112,10 @@ void add_traced(std::string_view list, const Datum& row, NetworkReport& report) 
                             row.at(5).text()});
   } else if (list == "receipts") {
     report.receipts.push_back({moment_at(row, 0), whole_at<Position>(row, 2)});
+  } else if (list == "fired") {
+    report.fired.push_back({moment_at(row, 0), whole_at(row, 2), whole_at(row, 3)});
+  } else if (list == "watched") {
+    report.watched.push_back({moment_at(row, 0), whole_at(row, 2), row.at(3)});
   } else if (list == "notes") {
     const auto kind = static_cast<std::size_t>(std::ranges::find(kNoteNames, row.at(3).text()) -
                                                kNoteNames.begin());
@@ -129,7 +137,6 @@ void check_moments(const NetworkReport& report, const std::vector<NetworkStep>& 
   for (const NetworkMoment& moment : report.at) check_next(moment);
   last_tick = 0;
   for (const NetworkReport::Ended& call : report.ended) check_next(call.at);
-  if (report.is_over()) return;  // the other steps were not performed
 
   std::size_t ticks = 0;
   std::int64_t waited_ms = 0;
@@ -140,8 +147,11 @@ void check_moments(const NetworkReport& report, const std::vector<NetworkStep>& 
       waited_ms += step.ms;
     }
   }
-  require_of_report(report.at.size() == ticks, R"("at" for each step other than run)");
-  require_of_report(report.now.ms >= waited_ms, "a clock that its steps have moved");
+  // After the end of a run, the other steps were not performed.
+  require_of_report(report.is_over() ? report.at.size() <= ticks : report.at.size() == ticks,
+                    R"("at" for each step other than run)");
+  require_of_report(report.is_over() || report.now.ms >= waited_ms,
+                    "a clock that its steps have moved");
 }
 
 }  // namespace
@@ -198,7 +208,18 @@ Datum network_report_json(const NetworkReport& report) {
     row.emplace_back(note.text);
     notes.push_back(Datum::of_list(std::move(row)));
   }
+  std::vector<Datum> fired;
+  for (const NetworkReport::Fired& one : report.fired)
+    fired.push_back(Datum::of_list(numbers_of(one.at.tick, one.at.ms, one.node, one.number)));
+  std::vector<Datum> watched;
+  for (const NetworkReport::Watched& one : report.watched) {
+    std::vector<Datum> row = numbers_of(one.at.tick, one.at.ms, one.node);
+    row.push_back(one.fields);
+    watched.push_back(Datum::of_list(std::move(row)));
+  }
   return Datum::of_object({
+      {"fired", Datum::of_list(std::move(fired))},
+      {"watched", Datum::of_list(std::move(watched))},
       {"at", Datum::of_list(std::move(at))},
       {"broken", report.broken
                      ? Datum::of_list({Datum::of_number(report.broken->node), report.broken->text})
@@ -236,7 +257,7 @@ NetworkReport read_network_report(const Datum& frame, const std::vector<NetworkS
   }
   const Datum& hits = frame["hits"];
   for (std::size_t i = 0; i < hits.items().size(); ++i) report.hits.push_back(whole_at(hits, i));
-  for (const char* const list : {"sends", "receipts", "notes"}) {
+  for (const char* const list : {"sends", "receipts", "notes", "fired", "watched"}) {
     for (const Datum& row : frame[list].items()) add_traced(list, row, report);
   }
   for (const Datum& row : frame["passed"].items())

@@ -158,6 +158,7 @@ RaftIo::RaftIo(Node& node) : node_(node), disk_(node.kept<Disk>()) {
   io_.close = [](raft_io* io, raft_io_close_cb closed) {
     call_all(self(io).syncing_);  // the callbacks free their requests
     call_all(self(io).completions_);
+    call_all(self(io).sending_);
     closed(io);
   };
   io_.time = [](raft_io* io) { return static_cast<raft_time>(self(io).node_.monotonic().count()); };
@@ -204,14 +205,33 @@ void RaftIo::implement_disk() {
   };
   io_.append = [](raft_io* io, raft_io_append* request, const raft_entry* entries, unsigned count,
                   raft_io_append_cb stored) {
-    copy_entries({entries, count}, self(io).disk_.log);
-    self(io).complete_after_sync([=] { stored(request, 0); });
+    self(io).append({entries, count}, [=](int error) { stored(request, error); });
     return 0;
   };
   io_.truncate = [](raft_io* io, raft_index first_removed) {
-    self(io).disk_.log.resize(first_removed - self(io).disk_.first_index);
+    Disk& disk = self(io).disk_;
+    disk.log.resize(std::min<std::size_t>(disk.log.size(), first_removed - disk.first_index));
     return 0;
   };
+}
+
+// As on libraft's own disk, a write that fails takes those behind it along.
+void RaftIo::append(std::span<const raft_entry> entries, const std::function<void(int)>& stored) {
+  if (failing_writes_ == 0 && !fails_write()) {
+    copy_entries(entries, disk_.log);
+    return complete_after_sync([stored] { stored(0); });
+  }
+  ++failing_writes_;
+  complete_after_sync([this, stored] {
+    --failing_writes_;
+    stored(RAFT_IOERR);
+  });
+}
+
+raft_term RaftIo::term_at(raft_index index) const {
+  if (index == disk_.snapshot.index) return disk_.snapshot.term;
+  const raft_index place = index - disk_.first_index;
+  return index >= disk_.first_index && place < disk_.log.size() ? disk_.log[place].term : 0;
 }
 
 void RaftIo::implement_snapshots() {
@@ -230,6 +250,7 @@ void RaftIo::implement_snapshots() {
 }
 
 void RaftIo::store(Snapshot snapshot, unsigned trailing) {
+  node_.sometimes("installs a snapshot", trailing == 0);
   if (trailing == 0) {  // the leader's snapshot replaces the whole log
     disk_.log.clear();
     disk_.first_index = snapshot.index + 1;
@@ -251,7 +272,7 @@ void RaftIo::implement_network() {
   io_.send = [](raft_io* io, raft_io_send* request, const raft_message* message,
                 raft_io_send_cb sent) {
     self(io).send(static_cast<int>(message->server_id) - 1, encode(*message));
-    if (sent != nullptr) self(io).complete_later([=] { sent(request, 0); });
+    if (sent != nullptr) self(io).complete_send([=] { sent(request, 0); });
     return 0;
   };
 }
@@ -259,6 +280,16 @@ void RaftIo::implement_network() {
 void RaftIo::receive(int from, const Message& message) {
   raft_message decoded = decode(from, message);
   receive_(&io_, &decoded);
+}
+
+// Until the callback, libraft keeps the entries of a message, also those that leave its log.
+void RaftIo::complete_send(std::function<void()> callback) {
+  if (!node_.buggify("send ends late")) return complete_later(std::move(callback));
+  sending_.push_back(std::move(callback));
+  node_.after(std::chrono::seconds(10), [this] {
+    sending_.front()();
+    sending_.pop_front();
+  });
 }
 
 // libraft still uses a request after it has submitted it, and the callback frees it.

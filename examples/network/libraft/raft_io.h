@@ -3,6 +3,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <span>
 #include <string>
 #include <utility>
 #include <variant>
@@ -72,6 +73,8 @@ class RaftIo {
   virtual ~RaftIo() = default;
 
   raft_io* get() { return &io_; }
+  /// 0 if the disk does not have that entry.
+  [[nodiscard]] raft_term term_at(raft_index index) const;
 
  protected:
   struct Disk {
@@ -88,6 +91,7 @@ class RaftIo {
   virtual void send(int to, Message message) { node_.send(to, std::move(message)); }
   virtual void store(Snapshot snapshot, unsigned trailing);
   virtual void synced() {}
+  virtual bool fails_write() { return node_.buggify("write fails"); }
 
   [[nodiscard]] const Disk& disk() const { return disk_; }
   [[nodiscard]] bool syncing() const { return !syncing_.empty(); }
@@ -99,6 +103,8 @@ class RaftIo {
   void implement_disk();
   void implement_snapshots();
   void implement_network();
+  void append(std::span<const raft_entry> entries, const std::function<void(int)>& stored);
+  void complete_send(std::function<void()> callback);
   void complete_later(std::function<void()> callback);
   void complete_after_sync(std::function<void()> callback);
 
@@ -107,6 +113,8 @@ class RaftIo {
   raft_io io_{};
   Callbacks completions_{};
   Callbacks syncing_{};
+  Callbacks sending_{};
+  int failing_writes_ = 0;  // whose callbacks have not run yet
   raft_io_tick_cb tick_ = nullptr;
   raft_io_recv_cb receive_ = nullptr;
 };

@@ -1,5 +1,6 @@
 // A linearizable map on libraft. With MISUSE=1 a leader reads its own state without a barrier.
 // With NO_WORKAROUND=1 the test finds bugs of libraft 0.15, which workarounds.h describes.
+// With FAILED_WRITES=1 it finds only those that follow a failed write.
 // causalcheck-corpus keeps a run in which it loses an acknowledged write.
 
 #include <algorithm>
@@ -28,16 +29,22 @@ constexpr int kFounders = 3;  // the last server waits to be added
 
 bool works_around() { return std::getenv("NO_WORKAROUND") == nullptr; }
 
+/// `raft` in the contract checks the first seven members.
 struct State {
-  bool leads = false;
+  std::string role{};
   raft_term term = 0;
+  std::optional<raft_id> vote{};
+  raft_index commit_index = 0;
+  raft_term commit_term = 0;
+  raft_index last_index = 0;
+  raft_term last_term = 0;
   raft_index applied = 0;
   std::uint16_t checksum = 0;  // of the map
 };
 
 std::ostream& operator<<(std::ostream& out, const State& state) {
-  return out << (state.leads ? "leader " : "") << "in term " << state.term << " with map "
-             << state.checksum << " at index " << state.applied;
+  return out << state.role << " in term " << state.term << " with map " << state.checksum
+             << " at index " << state.applied;
 }
 
 /// A request to libraft. It lives until libraft calls back, at the latest in raft_close.
@@ -95,7 +102,7 @@ class Map {
       done(found == values_.end() ? std::nullopt : std::optional(found->second));
     };
     // A new leader may not have applied its log yet, and an old one may have been replaced.
-    if (std::getenv("MISUSE") != nullptr && state().leads) return read();
+    if (std::getenv("MISUSE") != nullptr && raft_.state == RAFT_LEADER) return read();
     Call<struct raft_barrier>::start(done, read, [&](auto* request, auto callback) {
       return raft_barrier(&raft_, request, callback);
     });
@@ -127,8 +134,19 @@ class Map {
     });
   }
 
-  [[nodiscard]] State state() const {
-    return {raft_.state == RAFT_LEADER, raft_.current_term, raft_.last_applied, checksum_};
+  [[nodiscard]] State state() {
+    const raft_index last = raft_last_index(&raft_);
+    return {.role = raft_.state == RAFT_LEADER      ? "leader"
+                    : raft_.state == RAFT_CANDIDATE ? "candidate"
+                                                    : "follower",
+            .term = raft_.current_term,
+            .vote = raft_.voted_for == 0 ? std::nullopt : std::optional(raft_.voted_for),
+            .commit_index = raft_.commit_index,
+            .commit_term = io_->term_at(raft_.commit_index),
+            .last_index = last,
+            .last_term = io_->term_at(last),
+            .applied = raft_.last_applied,
+            .checksum = checksum_};
   }
 
  private:
@@ -191,28 +209,19 @@ class Map {
   std::uint16_t checksum_ = 0;
 };
 
-/// Raft's safety properties, over all states of one run.
-class Safety {
+/// Compares the maps of all states of one run.
+class SameMaps {
  public:
   std::string operator()(const causalcheck::States<State>& states,
-                         const causalcheck::States<State>& before) {
-    for (std::size_t node = 0; node < states.size(); ++node) {
-      const auto& now = states[node];
-      const auto& old = before[node];
-      if (!now) continue;
-      if (old && now->term < old->term) return "a term has decreased";
-      if (now->leads && leaders_.try_emplace(now->term, node).first->second != node) {
-        return "a term has two leaders";
-      }
-      if (checksums_.try_emplace(now->applied, now->checksum).first->second != now->checksum) {
+                         const causalcheck::States<State>& /*before*/) {
+    for (const auto& now : states) {
+      if (now && checksums_.try_emplace(now->applied, now->checksum).first->second != now->checksum)
         return "two maps differ at the same index";
-      }
     }
     return "";
   }
 
  private:
-  std::map<raft_term, std::size_t> leaders_{};
   std::map<raft_index, std::uint16_t> checksums_{};
 };
 
@@ -233,11 +242,12 @@ CAUSALCHECK_STORE(Libraft, IsLinearizable, {.disposable = true}) {
         .contract("takes_node", {"add", "transfer"})
         .contract("removes_node", {"remove"})
         .contract("consistency", "linearizable")
+        .contract("raft", true)
         .contract("links", "tcp")
         .contract("kept_needs_sync", true)
         .contract("tolerates", 1);
   };
-  return causalcheck::nodes<Message>(kServers, start, Safety{});
+  return causalcheck::nodes<Message>(kServers, start, SameMaps{});
 }
 
 }  // namespace libraft_example

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdlib>
 #include <deque>
 #include <map>
 #include <utility>
@@ -17,6 +18,11 @@ class PatchedIo : public RaftIo {
   using RaftIo::RaftIo;
 
  private:
+  // A server keeps entries whose write has failed, and a leader then cancels the wrong request.
+  bool fails_write() override {
+    return std::getenv("FAILED_WRITES") != nullptr && RaftIo::fails_write();
+  }
+
   // If its role or term changes during a write, a server acknowledges the write to the wrong leader
   // or to none. So ticks and messages wait for the disk.
   void tick() override {
@@ -70,8 +76,9 @@ class PatchedIo : public RaftIo {
   // ever.
   void acknowledge_snapshot(raft_append_entries_result& result) const {
     const raft_index index = disk().snapshot.index;
-    if (answering_->prev_log_index < index && result.rejected != 0)
-      result = {result.term, 0, index};
+    if (answering_->prev_log_index >= index || result.rejected == 0) return;
+    result.rejected = 0;
+    result.last_log_index = index;
   }
 
   // A leader commits old entries, and changes the membership, before it has committed an entry of

@@ -254,7 +254,8 @@ std::string statistics_lines(const CampaignSummary& s, bool threads) {
       grouped(c.foreign_observes), per_run(c.foreign_observes, s), switches, grouped(c.overlaps),
       grouped(c.reads_nothing), grouped(c.repeats), grouped(c.skipped), grouped(c.duplicates),
       grouped(c.info), grouped(c.fail));
-  text += method_lines(s) + small_programs_line(s) + call_error_lines(s) + holds_text(s.holds);
+  text += method_lines(s) + small_programs_line(s) + point_lines(s) + call_error_lines(s) +
+          holds_text(s.holds);
   if (s.reach.has_network) return text + message_line(s.coverage);
   text += threads ? latency_lines(s) + std::string(kOnThreads) : on_fibers(s);
   return text;

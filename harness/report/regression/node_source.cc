@@ -76,7 +76,7 @@ async function closeAll() {{
 )";
 
 constexpr std::string_view kEnvironment =
-    "{{folder, name: newName(), now: Date.now, "
+    "{{folder, name: newName(), now: Date.now, buggify: () => false, sometimes() {{}}, "
     "draw: (name, choices) => choices[{}[name] ?? 0]}}";
 
 constexpr std::string_view kNewName = R"(

@@ -85,6 +85,7 @@ def verb(table, name):
 
 constexpr std::string_view kEnvironment =
     R"py(types.SimpleNamespace(folder=folder, name="test" + os.urandom(8).hex(), now=time.time,
+                                          buggify=lambda name: False, sometimes=lambda name, condition: None,
                                           draw=lambda name, choices: choices[{}.get(name, 0)]))py";
 
 constexpr std::string_view kWithKeys = R"(

@@ -5,6 +5,7 @@
 
 #include <chrono>
 
+#include "checker/visible.h"
 #include "harness/campaign/campaign.h"
 #include "harness/campaign/evidence.h"
 #include "harness/campaign/gaps.h"
@@ -208,6 +209,16 @@ std::string not_tested_lines(const CampaignSummary& summary) {
   return text;
 }
 
+std::string point_lines(const CampaignSummary& summary) {
+  std::string text;
+  for (const auto& [name, runs] : summary.coverage.runs_with_true_point) {
+    text += fmt::format("  {:<20} {}: true in {} of the {} that reached it\n",
+                        text.empty() ? "points" : "", visible(name), grouped(runs),
+                        counted(summary.coverage.runs_at_point.at(name), "run"));
+  }
+  return text;
+}
+
 std::string small_programs_line(const CampaignSummary& summary) {
   const std::uint64_t programs = attempts_at({Aim::Goal::kSmallProgram}, summary);
   if (programs == 0) return {};
@@ -242,7 +253,7 @@ std::string checked_lines(const CampaignSummary& summary) {
   }
   return fmt::format("  {:<20} {}\n  {:<20} {}\n", "checked", listed(checked), "faults",
                      faults_text(summary)) +
-         crash_lines(summary) + small_programs_line(summary);
+         crash_lines(summary) + small_programs_line(summary) + point_lines(summary);
 }
 
 std::string level_lines(const CampaignSummary& summary) {

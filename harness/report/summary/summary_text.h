@@ -26,8 +26,11 @@ struct Untested {
 /// How many small programs ran, and how many points they tried. Empty if none did.
 [[nodiscard]] std::string small_programs_line(const CampaignSummary& summary);
 
-/// Indented lines: the guarantees that could have broken and held, the faults that hit, and what
-/// small programs have tried.
+/// In how many runs each `sometimes` and `buggify` of the store was true. Empty if it has none.
+[[nodiscard]] std::string point_lines(const CampaignSummary& summary);
+
+/// Indented lines: the guarantees that could have broken and held, the faults that hit, and the two
+/// above.
 [[nodiscard]] std::string checked_lines(const CampaignSummary& summary);
 
 /// The strongest consistency level that no run broke, and the next one. Empty if a claim broke.

@@ -42,13 +42,15 @@ std::string change_text(const NetworkChange& change, std::uint32_t nodes, bool h
   }
   const bool is_one = std::popcount(change.to) == 1;
   const bool is_held = change.ms >= kUntilHealedMs;
-  const std::string late = is_held ? "held" : fmt::format("{} ms late", change.ms);
+  const std::string late =
+      is_held ? "held" : fmt::format("{}{} ms late", change.varies ? "0 to " : "", change.ms);
   switch (*change.fault) {
     case FaultKind::kCrash:
       return victims + (is_one ? " crashes" : " crash") +
              (change.stays_down ? ""
               : is_one          ? " and restarts"
-                                : " and restart");
+                                : " and restart") +
+             (change.keeps_unsynced ? "; unsynced writes survive" : "");
     case FaultKind::kPause:
       return victims + (is_one ? " pauses" : " pause");
     case FaultKind::kSkew:

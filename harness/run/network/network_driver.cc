@@ -5,13 +5,17 @@
 #include <utility>
 
 #include "checker/judge/failure_cause.h"
+#include "checker/model/call_errors.h"
 #include "checker/model/model.h"
 #include "checker/visible.h"
 #include "harness/run/network/change_text.h"
+#include "harness/run/run_points.h"
 #include "harness/run/store_closing.h"
+#include "harness/store/point_channel.h"
 #include "harness/support/secrets.h"
 #include "harness/support/text/words.h"
 #include "harness/workload/plan/script_rules.h"
+#include "harness/workload/plan/shape_draws.h"
 #include "harness/workload/table/maelstrom_draws.h"
 #include "harness/workload/table/network/network_offer.h"
 #include "harness/workload/table/revisions.h"
@@ -44,6 +48,17 @@ std::string printable_message(const std::string& message) {
   return line;
 }
 
+/// The delays that the messages of one link take in turn. Their number is a prime, so that rounds
+/// of messages do not keep getting the same.
+Datum varied_delays(const NetworkStep& link) {
+  std::vector<Datum> delays(31);
+  ShapeDraws draws((static_cast<std::uint64_t>(link.ms) * kNodesMax + link.node) * kNodesMax +
+                   link.peer);
+  for (Datum& ms : delays)
+    ms = Datum::of_number(draws.between(0, static_cast<std::uint32_t>(link.ms)));
+  return Datum::of_list(std::move(delays));
+}
+
 }  // namespace
 
 ClientId client_of(const ScriptEntry& entry) { return client_index(entry.client).value_or(0); }
@@ -59,6 +74,11 @@ NetworkDriver::NetworkDriver(OffersApi& api, History history, bool is_stepwise,
       history_(std::move(history)),
       is_stepwise_(is_stepwise),
       on_progress_(std::move(on_progress)) {
+  if (contract_.is_raft) {
+    raft_.emplace(nodes_,
+                  !contract_.ways_with_node.is_null() || !contract_.removing_ways.is_null());
+    add({.kind = StepOf::kWatch, .list = &RaftRules::fields()});
+  }
   if (contract_.links != ContractTerms::Links::kTcp) return;
   for (std::uint32_t a = 0; a < nodes_; ++a) {
     for (std::uint32_t b = a + 1; b < nodes_; ++b) add({StepOf::kConnect, a, b});
@@ -153,8 +173,21 @@ void NetworkDriver::set_sync_time(std::uint32_t node, std::int64_t ms) {
   slow_disks_ = ms > 1 ? slow_disks_ | 1U << node : slow_disks_ & ~(1U << node);
 }
 
+void NetworkDriver::arm(const std::vector<ArmedPoint>& points) {
+  if (points.empty()) return;
+  std::vector<Datum> orders;
+  for (const ArmedPoint& point : points) {
+    orders.push_back(order_to_arm(point, armed_names_.size()));
+    armed_names_.push_back(point.name);
+  }
+  is_armed_ = true;
+  add({.kind = StepOf::kPoints, .list = &lists_.emplace_back(Datum::of_list(std::move(orders)))});
+}
+
 void NetworkDriver::change(const NetworkChange& change) {
   using enum NetworkChange::Target;
+  if (change == NetworkChange{} && std::exchange(is_armed_, false))
+    add({.kind = StepOf::kPoints, .list = &lists_.emplace_back(Datum::of_list({kDisarmOrder}))});
   if (change.target == kInvariants) return add({StepOf::kCheck});
   if (change.target == kDisks && !contract_.kept_needs_sync) return;
   if (change.fault && !why_not_on_network(*change.fault, offer_).empty()) return;
@@ -202,6 +235,7 @@ void NetworkDriver::change_links(const NetworkChange& change) {
         if (step.node < step.peer) add({StepOf::kConnect, step.node, step.peer});
       } else if (change.fault) {
         is_faulty = true;
+        if (change.varies) step.list = &lists_.emplace_back(varied_delays(step));
         add(step);
       } else if (is_faulty) {
         is_faulty = false;
@@ -224,6 +258,7 @@ void NetworkDriver::change_node(const NetworkChange& change, std::uint32_t node)
     if (!change.fault) start(node);
   } else if (change.fault == FaultKind::kCrash) {
     down_ |= bit;
+    keeping_unsynced_ = change.keeps_unsynced ? keeping_unsynced_ | bit : keeping_unsynced_ & ~bit;
     paused_ &= static_cast<NodeMask>(~bit);
     add({.kind = StepOf::kCrash, .node = node, .keeps_messages = delivers_all(contract_)});
   } else if (change.fault.has_value() != has(paused_, node)) {
@@ -234,7 +269,9 @@ void NetworkDriver::change_node(const NetworkChange& change, std::uint32_t node)
 
 void NetworkDriver::start(std::uint32_t node) {
   down_ &= static_cast<NodeMask>(~(1U << node));
-  add({.kind = StepOf::kStart, .node = node, .is_synced = contract_.kept_needs_sync});
+  add({.kind = StepOf::kStart,
+       .node = node,
+       .is_synced = contract_.kept_needs_sync && !has(keeping_unsynced_, node)});
   for (std::uint32_t peer = 0; peer < nodes_ && contract_.links == ContractTerms::Links::kTcp;
        ++peer) {
     if (peer != node && !has(down_, peer)) add({StepOf::kConnect, node, peer});
@@ -295,16 +332,61 @@ bool NetworkDriver::flush() {
             "to the contract");
       }
       report_ = std::move(report);
+      if (raft_) check_raft();
       take_steps();
       take_messages();
       record_changes();
+      take_points();
       take_failure();
     }
     on_progress_();
   }
   steps_.clear();
+  lists_.clear();
   first_steps_.clear();
   return !has_failed_;
+}
+
+// The nodes have gone on to the end of the request, but the run ends at the broken rule.
+void NetworkDriver::check_raft() {
+  has_states_ = has_states_ || !report_.watched.empty();
+  if (!has_states_ && !report_.ended.empty() && report_.ended.front().reply.is_ok()) {
+    throw AdapterMisuse(
+        "the contract has raft: true, but no node has a state; see "
+        "docs/reference/networks.md#raft");
+  }
+  const auto broken = raft_->check(steps_, report_);
+  if (!broken) return;
+  const NetworkMoment end = broken->first.at;
+  const auto is_later = [&end](const auto& one) {
+    return std::pair(one.at.tick, one.at.ms) > std::pair(end.tick, end.ms);
+  };
+  std::erase_if(report_.at, [&end](const NetworkMoment& at) { return at.tick > end.tick; });
+  std::erase_if(report_.passed, [&end](const auto& one) { return one.tick > end.tick; });
+  std::erase_if(report_.ended, is_later);
+  std::erase_if(report_.sends, is_later);
+  std::erase_if(report_.receipts, is_later);
+  std::erase_if(report_.notes, is_later);
+  std::erase_if(report_.fired, is_later);
+  report_.now = end;
+  report_.storm.reset();
+  report_.broken = {broken->first.node, broken->second};
+}
+
+void NetworkDriver::take_points() {
+  for (const NetworkReport::Fired& fired : report_.fired) {
+    if (fired.number >= armed_names_.size())
+      throw AdapterMisuse("the adapter reports a point that was not armed");
+    const Position at = position_at(fired.at) + 1;
+    const std::string text =
+        buggify_text(armed_names_[fired.number]) + " is true at " + node_name(fired.node % nodes_);
+    history_.network_events.push_back({.kind = NetworkEvent::Kind::kFault,
+                                       .at = at,
+                                       .ms = static_cast<double>(fired.at.ms),
+                                       .text = text});
+    const auto later = std::ranges::upper_bound(history_.faults, at, {}, &FaultWindow::start);
+    history_.faults.insert(later, {.kind = model::kBuggifyFault, .start = at, .detail = text});
+  }
 }
 
 // The starts of calls are merged with their ends, so that an end after its client's next call is
@@ -470,9 +552,11 @@ void NetworkDriver::record_error(const Error& error, NetworkReport journal) {
     report_.sends = std::move(journal.sends);
     report_.receipts = std::move(journal.receipts);
     report_.notes = std::move(journal.notes);
+    report_.fired = std::move(journal.fired);
     for (const NetworkReport::Send& send : report_.sends) report_.hits.push_back(send.fault);
     take_messages();
     record_changes();
+    take_points();
   }
   const Position at = position_at(report_.now) + 2;
   const Datum ms =

@@ -11,6 +11,7 @@
 
 #include "checker/history.h"
 #include "checker/model/contract.h"
+#include "harness/run/network/raft_rules.h"
 #include "harness/store/network_steps.h"
 #include "harness/store/offers_api.h"
 #include "harness/workload/plan/call_script.h"
@@ -33,6 +34,8 @@ class NetworkDriver {
   void wait_for(const NetworkTiming& timing, const NetworkChange* change = nullptr);
   /// Lets time pass. A long time takes several requests, so that none of them seems to hang.
   void idle(std::int64_t ms);
+  /// They stay armed until they are true, or until all faults end.
+  void arm(const std::vector<ArmedPoint>& points);
   /// Leaves out a fault that the contract rules out.
   void change(const NetworkChange& change);
   /// Waits up to `patience_ms` for its end. Without an end by the client's next call, its outcome
@@ -68,7 +71,7 @@ class NetworkDriver {
   }
   /// Whether every node is running and every link works.
   [[nodiscard]] bool is_healed() const {
-    return (down_ | paused_) == 0 && std::ranges::count(is_faulty_, true) == 0;
+    return (down_ | paused_) == 0 && !is_armed_ && std::ranges::count(is_faulty_, true) == 0;
   }
   /// That of a request, if the adapter has exited or hung.
   [[nodiscard]] const std::optional<Error>& error() const { return error_; }
@@ -93,6 +96,8 @@ class NetworkDriver {
   void change_node(const NetworkChange& change, std::uint32_t node);
   void set_sync_time(std::uint32_t node, std::int64_t ms);
   void start(std::uint32_t node);
+  void check_raft();
+  void take_points();
   void take_steps();
   void take_failure();
   void take_messages();
@@ -121,9 +126,13 @@ class NetworkDriver {
   std::vector<std::optional<std::uint32_t>> last_call_{};  // by client, while it may be open
   std::set<Datum> elements_{};                             // of a set that only grows
   std::deque<Invocation> renumbered_{};
+  std::deque<Datum> lists_{};  // of `steps_`
+  std::vector<std::string> armed_names_{};
+  bool is_armed_ = false;
   bool waits_for_crash_ = false;
   bool has_held_ = false;
   NodeMask down_ = 0;
+  NodeMask keeping_unsynced_ = 0;  // of those
   NodeMask paused_ = 0;
   NodeMask slow_disks_ = 0;
   std::vector<bool> is_faulty_ = std::vector<bool>(std::size_t{nodes_} * nodes_);  // by link
@@ -133,6 +142,8 @@ class NetworkDriver {
   std::vector<std::size_t> places_{};  // by call: its place in the history, while it is open
   std::map<ClientId, std::uint32_t> open_{};
   std::map<Position, std::pair<std::uint32_t, std::uint32_t>> ends_of_sends_{};
+  std::optional<RaftRules> raft_{};
+  bool has_states_ = false;  // for those
   std::optional<Error> error_{};
   bool has_failed_ = false;
 };

@@ -38,7 +38,8 @@ class NetworkScript {
         lag_ms_(std::max<std::int64_t>(
             std::chrono::ceil<std::chrono::milliseconds>(options.lag_max).count(),
             static_cast<std::int64_t>(driver_.contract().lag_ms))),
-        awaits_burst_(options.awaits_burst) {}
+        awaits_burst_(options.awaits_burst),
+        events_max_(options.events_max) {}
 
   NetworkRun run(const CallScript& script) && {
     calls().reserve(script.size() + 1);
@@ -48,6 +49,7 @@ class NetworkScript {
     has_older_ending_ = !ending_ || script[settle].awaits == ScriptEntry::Await::kNo;
     std::multimap<Position, const ScriptEntry*> spans;  // by their ends
     for (const ScriptEntry& entry : std::span(script).first(std::min(settle + 1, script.size()))) {
+      if (is_cut_off(entry)) continue;
       for (; !spans.empty() && (entry.start == 0 || spans.begin()->first < entry.start);
            spans.erase(spans.begin())) {
         driver_.await(client_of(*spans.begin()->second), patience_of(*spans.begin()->second));
@@ -85,8 +87,19 @@ class NetworkScript {
   [[nodiscard]] std::vector<ApiCall>& calls() { return driver_.history().api_calls; }
   [[nodiscard]] std::int64_t now() const { return driver_.report().now.ms; }
 
+  /// A run that has had its events makes only what its ending needs.
+  bool is_cut_off(const ScriptEntry& entry) {
+    constexpr std::size_t kEntriesPerLook = 8;
+    if (events_max_ == 0) return false;
+    if (++entries_ % kEntriesPerLook == 0 && driver_.flush())
+      is_spent_ = driver_.report().now.tick > events_max_;
+    const ApiVerb verb = entry.invocation.verb;
+    return is_spent_ && verb != ApiVerb::kDrain && verb != ApiVerb::kSettle;
+  }
+
   /// Returns whether it is a call that may still be open.
   bool make(const ScriptEntry& entry) {
+    driver_.arm(entry.points);
     const bool is_change = entry.kind == ScriptEntry::Kind::kNetwork;
     const ApiVerb verb = entry.invocation.verb;
     if (entry.timing.trigger == NetworkTiming::Trigger::kOwnCall) {
@@ -223,6 +236,9 @@ class NetworkScript {
   NetworkDriver driver_;
   const std::int64_t lag_ms_;
   const bool awaits_burst_;
+  const Position events_max_;
+  std::size_t entries_ = 0;
+  bool is_spent_ = false;
   std::uint32_t watched_depth_ = kWatchedDepth;
   std::optional<NetworkEnding> ending_{};
   bool has_older_ending_ = false;

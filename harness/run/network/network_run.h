@@ -24,6 +24,7 @@ struct NetworkRunOptions {
   bool is_stepwise = false;  // so that the history has all calls before an exit or a hang
   std::function<void()> on_progress{};
   bool awaits_burst = false;  // one that is under way at the end gets time to show whether it grows
+  Position events_max = 0;    // as Plan::network_events_max
 };
 
 /// Runs `script` on nodes that were just reset. `opened` has only ApiVerb::kOpen.

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "checker/cause_marks.h"
+#include "checker/model/call_errors.h"
 #include "checker/model/table_offer.h"
 #include "harness/shrink/replay/classes.h"
 #include "harness/store/backend_powers.h"
@@ -20,7 +21,7 @@ std::vector<std::string> faults_left_in(const History& history) {
   std::set<std::string> kinds;
   for (const FaultWindow& fault : history.faults) {
     const std::optional<FaultKind> kind = parse_fault_kind(fault.kind);
-    if (!kind) continue;
+    if (!kind && fault.kind != model::kBuggifyFault) continue;
     // A write that is not atomic is another bug than one that is not durable.
     const auto is_interrupted = [&fault](const ApiCall& call) {
       return call.reply.is_unknown() && call.start < fault.end && call.end > fault.start;

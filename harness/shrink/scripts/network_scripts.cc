@@ -28,7 +28,12 @@ CallScript without_keeping_time(const CallScript& script, std::size_t first, std
     events_max = std::max(events_max, script[i].timing.events_max);
   }
   CallScript rest = without(script, first, count);
-  if (first >= rest.size() || ms == 0) return rest;
+  if (first >= rest.size()) return rest;
+  for (std::size_t i = first + count; i-- > first && first <= settle_in(rest);) {
+    rest[first].points.insert(rest[first].points.begin(), script[i].points.begin(),
+                              script[i].points.end());
+  }
+  if (ms == 0) return rest;
   if (is_only_a_limit(rest[first]) || events_max != 0)
     rest[first].timing.trigger = NetworkTiming::Trigger::kNone;
   rest[first].timing.events_max = events_max;
@@ -48,7 +53,7 @@ std::vector<std::uint32_t> shorter_times(std::uint32_t ms) {
 
 std::vector<ScriptEntry> plainer_network_entries(const ScriptEntry& entry, std::uint32_t nodes,
                                                  FaultSet of_script) {
-  std::vector<ScriptEntry> all;
+  std::vector<ScriptEntry> all = with_plainer_points(entry);
   const auto add = [&]() -> ScriptEntry& { return all.emplace_back(entry); };
   if (entry.timing.trigger != NetworkTiming::Trigger::kNone) {
     add().timing = {.wait_ms = entry.timing.wait_ms};
@@ -75,6 +80,8 @@ std::vector<ScriptEntry> plainer_network_entries(const ScriptEntry& entry, std::
   if (is_of_network && change.fault == FaultKind::kDelay && of_script.contains(FaultKind::kReorder))
     add().change.fault = FaultKind::kReorder;
   add().change.stays_down = false;
+  add().change.keeps_unsynced = false;
+  add().change.varies = false;
   add().change.both_ways = false;
   if (change.both_ways) {
     NetworkChange& reverse = add().change;
@@ -82,7 +89,7 @@ std::vector<ScriptEntry> plainer_network_entries(const ScriptEntry& entry, std::
     std::swap(reverse.from, reverse.to);
   }
   if (change.count > 1 || change.fault == FaultKind::kReorder) add().change.count = 1;
-  if (is_of_network && change.ms > 0 && change.fault != FaultKind::kSkew)
+  if (is_of_network && change.ms > 0 && change.fault != FaultKind::kSkew && !change.varies)
     add().change.ms = kUntilHealedMs;
   const bool has_links = is_of_network && change.fault != FaultKind::kCrash &&
                          change.fault != FaultKind::kPause && change.fault != FaultKind::kSkew;

@@ -54,7 +54,10 @@ CallScript as_they_stand(CallScript script) {
 
 CallScript without_faults(CallScript script, FaultKind kind) {
   NetworkTiming waited;
+  std::vector<ArmedPoint> armed;
   for (ScriptEntry& entry : script) {
+    entry.points.insert(entry.points.begin(), armed.begin(), armed.end());
+    armed = entry.change.fault == kind ? entry.points : std::vector<ArmedPoint>();
     NetworkTiming& timing = entry.timing;
     timing.after_ms = std::min(timing.after_ms + waited.after_ms, kNetworkWaitMsMax);
     if (waited.events_max != 0) timing.trigger = NetworkTiming::Trigger::kNone;
@@ -68,6 +71,35 @@ CallScript without_faults(CallScript script, FaultKind kind) {
     return entry.change.fault != kind &&
            (entry.kind != ScriptEntry::Kind::kFault || !entry.faults.empty());
   });
+}
+
+std::size_t armed_points_in(const CallScript& script) {
+  std::size_t count = 0;
+  for (const ScriptEntry& entry : script) count += entry.points.size();
+  return count;
+}
+
+CallScript without_points(CallScript script, std::size_t first, std::size_t count) {
+  std::size_t number = 0;
+  for (ScriptEntry& entry : script) {
+    for (ArmedPoint& point : std::exchange(entry.points, {})) {
+      if (number < first || number >= first + count) entry.points.push_back(std::move(point));
+      ++number;
+    }
+  }
+  return script;
+}
+
+std::vector<ScriptEntry> with_plainer_points(const ScriptEntry& entry) {
+  std::vector<ScriptEntry> all;
+  for (std::size_t i = 0; i < entry.points.size(); ++i) {
+    all.push_back(without_points({entry}, i, 1).front());
+    const std::uint32_t skip = entry.points[i].skip;
+    for (const std::uint32_t fewer : std::set{0U, skip / 2, skip - 1}) {
+      if (fewer < skip) all.emplace_back(entry).points[i].skip = fewer;
+    }
+  }
+  return all;
 }
 
 CallScript fault_alone(const ScriptEntry& entry) {

@@ -112,6 +112,7 @@ std::vector<CallScript> smaller_at(const CallScript& script, std::size_t place) 
       faults.erase(faults.begin() + static_cast<std::ptrdiff_t>(i));
     }
   }
+  for (ScriptEntry& plainer : with_plainer_points(entry)) variants.add() = std::move(plainer);
   add_fewer_steps(script, entry, variants);
   for (Invocation& call : smaller_invocations(entry.invocation)) {
     variants.add().invocation = std::move(call);

@@ -37,11 +37,23 @@ void NodeLife::post(std::function<void()> work) {
 }
 
 void NodeLife::sync(std::function<void()> done) {
+  sync_part([copy = kept_](std::any& durable) mutable { durable = std::move(copy); },
+            std::move(done));
+}
+
+void NodeLife::sync_now() {
+  sync_part_now([copy = kept_](std::any& durable) { durable = copy; });
+}
+
+void NodeLife::sync_part(DurableWrite write, std::function<void()> done) {
   if (!is_alive) return;
   network_.told_.has_syncs = true;
   network_.note(node, NetworkEvent::Kind::kSync);
-  auto finish = [this, copy = kept_, number = ++syncs_, done = std::move(done)]() mutable {
-    make_durable(std::move(copy), number);
+  syncing_.emplace_back().push_back(std::move(write));
+  auto finish = [this, done = std::move(done)] {
+    for (const DurableWrite& one : syncing_.front()) one(network_.nodes_[node].durable);
+    syncing_.pop_front();
+    network_.note(node, NetworkEvent::Kind::kSynced);
     done();
   };
   last_sync_due_ = std::max(last_sync_due_, network_.clock_ + network_.nodes_[node].sync_ms);
@@ -51,16 +63,18 @@ void NodeLife::sync(std::function<void()> done) {
                      .timer = std::make_shared<NodeTimer>(NodeTimer{this, std::move(finish)})});
 }
 
-void NodeLife::sync_now() {
-  if (is_alive) make_durable(kept_, ++syncs_);
-}
-
-void NodeLife::make_durable(std::any copy, std::uint64_t sync) {
+void NodeLife::sync_part_now(DurableWrite write) {
+  if (!is_alive) return;
   network_.told_.has_syncs = true;
   network_.note(node, NetworkEvent::Kind::kSynced);
-  if (sync < durable_sync_) return;
-  durable_sync_ = sync;
-  network_.nodes_[node].durable = std::move(copy);
+  write(network_.nodes_[node].durable);
+  for (std::vector<DurableWrite>& writes : syncing_) writes.push_back(write);
+}
+
+bool NodeLife::buggify(std::string_view name) { return is_alive && network_.points_.buggify(name); }
+
+void NodeLife::sometimes(std::string_view name, bool condition) {
+  if (is_alive) network_.points_.sometimes(name, condition);
 }
 
 std::int64_t NodeLife::now_ms() const {

@@ -2,6 +2,7 @@
 
 #include <any>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -48,6 +49,10 @@ class NodeLife final : public NodeContext {
   void sync(std::function<void()> done) override;
   void sync_now() override;
   void offer_state(const NodeState& offered) override { state = offered; }
+  void sync_part(DurableWrite write, std::function<void()> done) override;
+  void sync_part_now(DurableWrite write) override;
+  [[nodiscard]] bool buggify(std::string_view name) override;
+  void sometimes(std::string_view name, bool condition) override;
 
   const std::uint32_t node;
   bool is_alive = true;
@@ -55,17 +60,16 @@ class NodeLife final : public NodeContext {
   std::function<void(int)> connect_handler{};
   NodeState state{};
   std::string state_text{};  // the last one that was traced
+  Datum watched{};           // and the last members that were reported
   MakeApiTable make{};
   std::unique_ptr<OpenApiStore> store{};
 
  private:
-  void make_durable(std::any copy, std::uint64_t sync);
-
   NodeNetwork& network_;
   std::any kept_;
   std::vector<std::shared_ptr<void>> owned_{};
-  std::uint64_t syncs_ = 0;
-  std::uint64_t durable_sync_ = 0;
+  /// Of each sync that has not ended: its write, and then those that have overtaken it.
+  std::deque<std::vector<DurableWrite>> syncing_{};
   std::int64_t last_sync_due_ = 0;
 };
 

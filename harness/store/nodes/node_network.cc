@@ -52,8 +52,10 @@ std::function<void(ApiReply)> defer_current_call() {
 
 ClientId client_of_current_call() { return calling_client; }
 
-NodeNetwork::NodeNetwork(std::shared_ptr<const NodeSet> set, const RunInfo& run)
+NodeNetwork::NodeNetwork(std::shared_ptr<const NodeSet> set, const RunInfo& run,
+                         StorePoints& points)
     : set_(std::move(set)),
+      points_(points),
       seed_(run.network_seed),
       traces_(run.traces_messages),
       burst_max_(std::max(run.burst_max, kStormSends)),
@@ -61,6 +63,7 @@ NodeNetwork::NodeNetwork(std::shared_ptr<const NodeSet> set, const RunInfo& run)
                                    : ::open(run.journal.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC)),
       nodes_(checked_node_count(*set_)),
       links_(nodes_.size() * nodes_.size()) {
+  points_.set_network(this);
   try {
     for (std::uint32_t id = 0; id < nodes_.size(); ++id) start(id);
     if (invariant_ && !lives_.front().state.read) {
@@ -68,13 +71,22 @@ NodeNetwork::NodeNetwork(std::shared_ptr<const NodeSet> set, const RunInfo& run)
           "the nodes have an invariant, so each has to call node.state when it starts");
     }
   } catch (...) {
-    for (NodeLife& life : lives_) close(life);
+    close_all();
     throw;
   }
 }
 
-NodeNetwork::~NodeNetwork() {
+NodeNetwork::~NodeNetwork() { close_all(); }
+
+void NodeNetwork::close_all() {
+  points_.disarm();
+  points_.set_network(nullptr);
   for (NodeLife& life : lives_) close(life);
+}
+
+void NodeNetwork::note_fired(const Datum& number) {
+  told_.fired.push_back({{tick_, clock_}, current_, static_cast<std::uint32_t>(number.number())});
+  journal("fired", {row_number(current_), number});
 }
 
 void NodeNetwork::perform(const std::vector<NetworkStep>& steps, NetworkReport& report) {
@@ -110,7 +122,8 @@ void NodeNetwork::perform(const NetworkStep& step) {
       return call(step);
     case kLink:
       link(step.node, step.peer).rule = step;
-      link(step.node, step.peer).has_hit = false;
+      link(step.node, step.peer).delays = step.list == nullptr ? Datum() : *step.list;
+      link(step.node, step.peer).messages = 0;
       return;
     case kHeal:
       return heal(link(step.node, step.peer));
@@ -118,6 +131,7 @@ void NodeNetwork::perform(const NetworkStep& step) {
       return crash(step.node, step.keeps_messages);
     case kStart:
       if (step.is_synced) nodes_[step.node].kept = nodes_[step.node].durable;
+      if (!step.is_synced) nodes_[step.node].durable = nodes_[step.node].kept;
       return run_node_code(step.node, [&] { start(step.node); });
     case kPause:
       if (set_->pause) set_->pause(static_cast<int>(step.node), true);
@@ -134,6 +148,11 @@ void NodeNetwork::perform(const NetworkStep& step) {
       return;
     case kCheck:
       checks_events_ = true;
+      return;
+    case kPoints:
+      return points_.apply(*step.list);
+    case kWatch:
+      watches_states_ = true;
       return;
     case kConnect:
       return connect(step.node, step.peer);
@@ -211,6 +230,11 @@ void NodeNetwork::inspect(std::uint32_t id) {
         if (std::exchange(life.state_text, text) != text)
           note(id, NetworkEvent::Kind::kState, std::move(text));
       }
+      if (watches_states_ && life.state.raft_members) {
+        const Datum members = life.state.raft_members(state);
+        if (std::exchange(life.watched, members) != members)
+          told_.watched.push_back({{tick_, clock_}, id, members});
+      }
       if (invariant_) take_verdict(id, invariant_(static_cast<int>(id), std::move(state)));
     });
   }
@@ -259,7 +283,8 @@ void NodeNetwork::note(std::uint32_t id, NetworkEvent::Kind kind, std::string te
   told_.notes.push_back({{tick_, clock_}, id, kind, std::move(text)});
 }
 
-void NodeNetwork::enter(std::uint32_t id) const {
+void NodeNetwork::enter(std::uint32_t id) {
+  current_ = id;
   if (output_is_marked) write_mark(fmt::format("{} {} {} {}", kMarkOfNode, tick_, clock_, id));
   if (journal_.is_open()) journal("node", {row_number(id)});
 }
@@ -312,11 +337,15 @@ void NodeNetwork::send(std::uint32_t from, std::uint32_t to, std::shared_ptr<con
     post(usual, std::move(event));
   } else {
     const NetworkStep::Mode mode = way.rule->mode;
-    const std::int64_t late = clock_ + 1 + way.rule->ms;
+    const std::vector<Datum>& delays = way.delays.items();
+    const std::int64_t late =
+        clock_ + 1 +
+        (delays.empty() ? way.rule->ms
+                        : static_cast<std::int64_t>(delays[way.messages % delays.size()].number()));
     if (mode == kCopy) post(usual, Event(event));
     if (mode == kDelay) way.floor = std::max(usual, late);
     if (mode != kDrop) post(mode == kDelay ? way.floor : late, std::move(event));
-    if (!std::exchange(way.has_hit, true)) told_.hits.push_back(way.rule->fault);
+    if (way.messages++ == 0) told_.hits.push_back(way.rule->fault);
     if (way.rule->count > 0 && --way.rule->count == 0) way.rule.reset();
   }
   watch_for_storm(from, depth_ + 1);
@@ -454,6 +483,7 @@ void NodeNetwork::call(const NetworkStep& step) {
   } else if (!is_alive(node)) {
     end(number, {ApiReply::Status::kRejected, node_name(node) + " is down"});
   } else {
+    current_ = node;
     make(number);
     if (!finished_.empty() && finished_.back().second.result.is_true()) {
       moved_[step.client] = {static_cast<std::uint32_t>((node + 1) % nodes_.size()), moves + 1};

@@ -22,11 +22,11 @@ namespace causalcheck {
 [[nodiscard]] ClientId client_of_current_call();
 
 /// The event loop of a set of nodes in C++, as docs/spec/network-protocol.md defines it.
-class NodeNetwork {
+class NodeNetwork final : private StorePoints::Network {
  public:
   /// Starts the nodes. Throws what they throw.
-  NodeNetwork(std::shared_ptr<const NodeSet> set, const RunInfo& run);
-  ~NodeNetwork();
+  NodeNetwork(std::shared_ptr<const NodeSet> set, const RunInfo& run, StorePoints& points);
+  ~NodeNetwork() override;
   NodeNetwork(const NodeNetwork&) = delete;
   NodeNetwork& operator=(const NodeNetwork&) = delete;
 
@@ -53,7 +53,8 @@ class NodeNetwork {
   using Turn = NodeEventQueue::Turn;  // its event is an index into `events_`
   struct Link {
     std::optional<NetworkStep> rule{};
-    bool has_hit = false;
+    Datum delays{};            // of the rule, if they vary
+    std::size_t messages = 0;  // that it has met
     std::int64_t floor = 0;
     std::vector<Turn> delayed{};
     std::uint32_t connection = 0;
@@ -85,6 +86,9 @@ class NodeNetwork {
     std::uint32_t moves = 0;
   };
 
+  [[nodiscard]] std::uint32_t current_node() const override { return current_; }
+  void note_fired(const Datum& number) override;
+  void close_all();
   void perform(const NetworkStep& step);
   void run(const NetworkStep& step);
   /// Returns the node, if the event has reached it.
@@ -94,7 +98,7 @@ class NodeNetwork {
   void take_verdict(std::uint32_t id, const Datum& verdict);
   void note(std::uint32_t id, NetworkEvent::Kind kind, std::string text = {});
   /// Comes before any code of a node.
-  void enter(std::uint32_t id) const;
+  void enter(std::uint32_t id);
   /// Writes a row that begins with the tick and the clock, and goes on with `rest`.
   void journal(const char* list, std::initializer_list<Datum> rest) const;
   void receive(const Event& event);
@@ -125,6 +129,7 @@ class NodeNetwork {
   [[nodiscard]] std::uint32_t moves_of(ClientId client) const;
 
   const std::shared_ptr<const NodeSet> set_;
+  StorePoints& points_;
   const std::uint32_t seed_;
   const bool traces_;
   const std::uint64_t burst_max_;
@@ -143,6 +148,8 @@ class NodeNetwork {
   NetworkReport told_{};
   decltype(NodeSet::invariant) invariant_ = set_->invariant;
   bool checks_events_ = false;
+  bool watches_states_ = false;
+  std::uint32_t current_ = 0;  // the node whose code is running, or ran last
 
   const std::shared_ptr<SessionTokens> tokens_ = std::make_shared<SessionTokens>();
   std::deque<NodeLife> lives_{};

@@ -15,6 +15,7 @@
 #include "harness/store/nodes/node_network.h"
 #include "harness/store/offers_api.h"
 #include "harness/store/output_marks.h"
+#include "harness/store/point_channel.h"
 #include "harness/store/table/open_store.h"
 #include "harness/store/table/plain_store.h"
 #include "harness/store/table/user_code.h"
@@ -115,6 +116,7 @@ class ApiBackend : public Backend, public OffersApi, public PrefixesKeys, public
     return plain_ ? plain_->key_prefix() : "";
   }
 
+  [[nodiscard]] PointChannel* points() override { return &channel_; }
   [[nodiscard]] bool needs_exclusive_runs() const override {
     return guard_ && guard_->needs_exclusive_runs();
   }
@@ -173,7 +175,9 @@ class ApiBackend : public Backend, public OffersApi, public PrefixesKeys, public
                                          NetworkReport& report) override {
     if (!store_ || store_->network() == nullptr) return not_open();
     if (call_breakpoint.is_hit_by(steps)) std::raise(SIGTRAP);
+    points_->enter();
     store_->network()->perform(steps, report);
+    channel_.add_reports(points_->take_reports());
     return {};
   }
 
@@ -213,9 +217,11 @@ class ApiBackend : public Backend, public OffersApi, public PrefixesKeys, public
 
   OpenApiStore& open_store(const RunInfo& run) {
     store_.reset();
+    points_->begin_run();
     if (output_is_marked) write_mark(kMarkOfOpen);
     store_ = std::make_unique<OpenApiStore>(
-        make_, run.api_options.value_or(std::map<std::string, std::uint32_t>()), folder_, run);
+        make_, run.api_options.value_or(std::map<std::string, std::uint32_t>()), folder_, run,
+        points_);
     if (output_is_marked) write_mark(kMarkOfOther);
     return *store_;
   }
@@ -223,12 +229,25 @@ class ApiBackend : public Backend, public OffersApi, public PrefixesKeys, public
   // A call in this process always has an answer, so the removal has no error to report.
   void end_run() {
     if (output_is_marked) write_mark(kMarkOfOther);
+    channel_.post(kDisarmOrder);
+    points_->disarm();
     if (guard_ && store_ && !plain_) static_cast<void>(guard_->remove_keys(send_));
     plain_.reset();
     store_.reset();
   }
 
   Result<std::size_t> send(std::span<ApiCall> calls) {
+    points_->enter();
+    {
+      const std::lock_guard in_order(ordering_);
+      points_->apply(channel_.take_orders(armed_in_));
+    }
+    const std::size_t made = call_store(calls);
+    channel_.add_reports(points_->take_reports());
+    return made;
+  }
+
+  std::size_t call_store(std::span<ApiCall> calls) {
     if (!calls.empty() && calls.front().is_in_burst) {
       store_->burst(calls);
       return calls.size();
@@ -270,6 +289,10 @@ class ApiBackend : public Backend, public OffersApi, public PrefixesKeys, public
   Datum offer_of_run_{};
   std::optional<StoreGuard> guard_{};  // that of a store in a folder is in the parent process
   const SendCalls send_ = [this](std::span<ApiCall> calls) { return send(calls); };
+  PointChannel channel_{};
+  QuietMutex ordering_{};
+  std::uint64_t armed_in_ = 0;
+  const std::shared_ptr<StorePoints> points_ = StorePoints::make();
   std::unique_ptr<OpenApiStore> store_{};
   std::unique_ptr<KeyValueBackend> plain_{};  // in a run without the whole API
   /// Of the model: the state before each one, and the call that leads from there.

@@ -17,7 +17,7 @@
 #include <span>
 
 #include "checker/error_facts.h"
-#include "harness/store/table/quiet_mutex.h"
+#include "harness/store/quiet_mutex.h"
 #include "harness/support/files/file_descriptor.h"
 
 namespace causalcheck {

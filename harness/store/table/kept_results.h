@@ -7,7 +7,7 @@
 #include <string>
 
 #include "checker/invocation.h"
-#include "harness/store/table/quiet_mutex.h"
+#include "harness/store/quiet_mutex.h"
 
 namespace causalcheck {
 

@@ -48,12 +48,17 @@ std::vector<Datum> methods_listed_by(const ApiTable& table) {
 }  // namespace
 
 OpenApiStore::OpenApiStore(const MakeApiTable& make, std::map<std::string, std::uint32_t> options,
-                           std::string place, const RunInfo& run)
-    : make_(make), options_(std::move(options)), place_(std::move(place)) {
+                           std::string place, const RunInfo& run,
+                           std::shared_ptr<StorePoints> points)
+    : make_(make),
+      options_(std::move(options)),
+      place_(std::move(place)),
+      points_(std::move(points)) {
+  points_->enter();
   setup_failure_ = run_user_setup([&] {
     table_ = std::make_shared<ApiTable>(make_(*this));
     if (!table_->nodes) return;
-    network_ = std::make_unique<NodeNetwork>(table_->nodes, run);
+    network_ = std::make_unique<NodeNetwork>(table_->nodes, run, *points_);
     table_->reference = network_->first_store().table().reference;
   });
   if (setup_failure_ && network_)
@@ -145,6 +150,7 @@ Datum OpenApiStore::offer() const {
       {"bursts", Datum::of_boolean(true)},
       {"nests", Datum::of_boolean(true)},
       {"byte_keys", Datum::of_boolean(true)},
+      {"points", Datum::of_boolean(true)},
   });
   const bool is_queue = function_for(table_->verbs, {ApiVerb::kDequeue}) != nullptr;
   return is_queue ? offer.with("drains", Datum::of_boolean(false)) : offer;
@@ -208,6 +214,7 @@ void OpenApiStore::burst(std::span<ApiCall> calls) {
   run_on_threads(calls, [&](std::size_t place) {
     const Invocation& made = calls[place].invocation;
     if (functions[place] == nullptr || !is_thread_safe_) return call(made, calls[place].client);
+    if (points_ != nullptr) points_->enter();
     ApiReply reply{ApiReply::Status::kOk};
     const auto work = [&] { reply.result = apply(*functions[place], made.arguments); };
     if (std::optional<ApiReply> failure = run_user_code(std::cref(work))) return *failure;

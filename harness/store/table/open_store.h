@@ -13,10 +13,11 @@
 
 #include "checker/invocation.h"
 #include "harness/backend.h"
+#include "harness/store/quiet_mutex.h"
 #include "harness/store/table/api_watch.h"
 #include "harness/store/table/kept_results.h"
-#include "harness/store/table/quiet_mutex.h"
 #include "harness/store/table/store_clock.h"
+#include "harness/store/table/store_points.h"
 #include "harness/support/files/temporary_folder.h"
 
 namespace causalcheck {
@@ -31,7 +32,8 @@ class OpenApiStore final : private ApiEnvironment {
  public:
   /// `make` outlives this object. Throws what it throws. Without `place` the folder is a new one.
   OpenApiStore(const MakeApiTable& make, std::map<std::string, std::uint32_t> options,
-               std::string place = {}, const RunInfo& run = {});
+               std::string place = {}, const RunInfo& run = {},
+               std::shared_ptr<StorePoints> points = StorePoints::make());
   /// The table of one node, which shares `tokens` with the others.
   OpenApiStore(std::shared_ptr<SessionTokens> tokens, const MakeApiTable& make);
   ~OpenApiStore() override;
@@ -71,6 +73,12 @@ class OpenApiStore final : private ApiEnvironment {
   [[nodiscard]] Datum draw(const std::string& name, const std::vector<Datum>& choices) override;
   [[nodiscard]] const std::string& folder() override;
   [[nodiscard]] double now_ms() const override;
+  [[nodiscard]] bool buggify(std::string_view name) override {
+    return points_ != nullptr && points_->buggify(name);
+  }
+  void sometimes(std::string_view name, bool condition) override {
+    if (points_ != nullptr) points_->sometimes(name, condition);
+  }
 
   [[nodiscard]] Datum for_store(const Datum& arguments) const;
   [[nodiscard]] Datum for_harness(Datum result) const;
@@ -96,7 +104,8 @@ class OpenApiStore final : private ApiEnvironment {
   const MakeApiTable& make_;
   const std::map<std::string, std::uint32_t> options_;
   const std::string place_;
-  std::map<std::string, Datum> drawn_{};  // the choices of each option
+  const std::shared_ptr<StorePoints> points_{};  // null for the table of a node
+  std::map<std::string, Datum> drawn_{};         // the choices of each option
   std::optional<TemporaryFolder> folder_{};
   mutable StoreClock clock_{};
   std::optional<ApiReply> setup_failure_{};  // an assertion, which is the reply to every call

@@ -14,8 +14,8 @@
 #include "harness/api_store.h"
 #include "harness/run/schedule/stack_guard.h"
 #include "harness/run/store_closing.h"
+#include "harness/store/quiet_mutex.h"
 #include "harness/store/table/call_stack.h"
-#include "harness/store/table/quiet_mutex.h"
 #include "harness/store/table/store_error.h"
 #include "harness/support/current_exception.h"
 

@@ -53,6 +53,8 @@ class FolderPlanner {
   [[nodiscard]] bool skips_seed(const PlanOptions& options, std::uint64_t seed, Time budget) const;
   /// Gives `plan`, which draw_plan made, a script. False if its seed is for another kind of run.
   [[nodiscard]] bool complete(const PlanOptions& options, Plan& plan);
+  /// Whether that plan is one whose images are read.
+  [[nodiscard]] bool records() const { return stage_ == Stage::kRecords; }
   /// Before each run of that plan.
   void begin_run(const Plan& plan);
   /// As RunnerOptions::skips_call. A long life makes no more calls once it `is_late`, or has taken

@@ -43,6 +43,14 @@ struct ScriptHold {
   bool operator==(const ScriptHold&) const = default;
 };
 
+/// One visit of the store's `buggify(name)` that is to be true.
+struct ArmedPoint {
+  std::string name{};
+  std::uint32_t skip = 0;               // the visits before it, from the start of its entry on
+  std::optional<std::uint32_t> node{};  // on a network, only the visits of this one count
+  bool operator==(const ArmedPoint&) const = default;
+};
+
 /// Nodes of a simulated network, a bit for each.
 using NodeMask = std::uint32_t;
 inline constexpr std::uint32_t kNodesMax = 16;
@@ -74,6 +82,8 @@ struct NetworkChange {
   std::int32_t ms = 0;      // of a delay, or the offset of a clock
   std::uint32_t count = 0;  // of the messages that it meets on each link; 0: all
   Target target = Target::kNetwork;
+  bool keeps_unsynced = false;  // a crash loses nothing of `kept`
+  bool varies = false;          // each message has a delay of its own, of up to `ms`
 
   bool operator==(const NetworkChange&) const = default;
 };
@@ -144,6 +154,7 @@ struct ScriptEntry {
   /// loop, and makes this one in so many rounds.
   std::uint32_t burst = 0;
   std::optional<ScriptHold> hold{};
+  std::vector<ArmedPoint> points{};
 
   [[nodiscard]] bool is_call() const { return kind == Kind::kCall || kind == Kind::kFinalRead; }
   [[nodiscard]] bool is(Verb which) const { return kind == Kind::kCall && verb == which; }

@@ -175,6 +175,8 @@ struct Plan {
   /// What a store in a folder has not synced stays so when its process ends, and a later power loss
   /// can take it. That is so in any plan without choices; for older plans it becomes durable.
   bool keeps_page_cache = false;
+  /// Once its nodes have had so many events, the script goes on with its ending. 0: no limit.
+  std::uint32_t network_events_max = 0;
   bool operator==(const Plan&) const = default;
 };
 

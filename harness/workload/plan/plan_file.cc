@@ -142,6 +142,7 @@ Json shape_to_json(const Plan& plan) {
   if (plan.records_calls && plan.script.empty()) json["records_calls"] = true;
   if (plan.interrupts_calls) json["interrupts_calls"] = true;
   if (plan.keeps_page_cache) json["keeps_page_cache"] = true;
+  if (plan.network_events_max != 0) json["network_events_max"] = plan.network_events_max;
   if (plan.simulation_rules > 1) json["simulation_rules"] = plan.simulation_rules;
   if (!plan.script.empty()) {
     for (const ScriptEntry& entry : plan.script)
@@ -249,6 +250,7 @@ void read_members(JsonMembers<> json, LoadedPlan& loaded) {
   plan.keeps_page_cache = json["keeps_page_cache"].flag();
   if (const JsonNode rules = json["simulation_rules"])
     plan.simulation_rules = static_cast<std::uint32_t>(rules.number(1, kSimulationRules));
+  json["network_events_max"].read(plan.network_events_max);
   json["tries"].read(plan.tries);
   json["options"].read(plan.options);
   if (const JsonNode script = json["script"]) {

@@ -84,6 +84,20 @@ ScriptHold read_hold(JsonMembers<> in) {
   return hold;
 }
 
+void write_point(json& out, const ArmedPoint& point) {
+  out["name"] = point.name;
+  if (point.skip != 0) out["skip"] = point.skip;
+  if (point.node) out["node"] = *point.node;
+}
+
+ArmedPoint read_point(JsonMembers<> in) {
+  ArmedPoint point{in["name"].text()};
+  in["skip"].read(point.skip);
+  if (in["node"]) point.node = static_cast<std::uint32_t>(in["node"].number(0, kNodesMax - 1));
+  in.expect_no_more();
+  return point;
+}
+
 /// By NetworkTiming::Trigger.
 constexpr std::array<const char*, 3> kTriggerMembers{"", "or_after_sends", "or_after_receipts"};
 
@@ -114,6 +128,8 @@ void write_change(json& out, const NetworkChange& change) {
   write_nodes(out, "to", change.to);
   if (change.both_ways) out["both_ways"] = true;
   if (change.stays_down) out["stays_down"] = true;
+  if (change.keeps_unsynced) out["keeps_unsynced"] = true;
+  if (change.varies) out["varies"] = true;
   if (change.ms != 0) out["ms"] = change.ms;
   if (change.count != 0) out["count"] = change.count;
 }
@@ -127,6 +143,8 @@ NetworkChange read_change(JsonMembers<>& in) {
   if (in["ms"])
     change.ms = static_cast<std::int32_t>(in["ms"].signed_number(-kUntilHealedMs, kUntilHealedMs));
   in["count"].read(change.count);
+  change.keeps_unsynced = in["keeps_unsynced"].flag();
+  change.varies = in["varies"].flag();
   if (in["target"])
     change.target = static_cast<NetworkChange::Target>(in["target"].index_in(target_names()));
   return change;
@@ -306,6 +324,7 @@ json script_entry_to_json(const ScriptEntry& entry) {
     for (const ScriptFault& fault : entry.faults) write_fault(out["faults"].emplace_back(), fault);
   }
   if (entry.hold) write_hold(out["hold"], *entry.hold);
+  for (const ArmedPoint& point : entry.points) write_point(out["buggify"].emplace_back(), point);
   if (entry.reconnects) out["reconnects"] = true;
   if (entry.is_unanswered) out["unanswered"] = true;
   if (entry.awaits != ScriptEntry::Await::kNo) {
@@ -350,6 +369,10 @@ ScriptEntry read_script_entry(JsonMembers<> json) {
     json["due_fault"].read(entry.due_fault);
     read_delays(json, entry.delays);
     entry.timing = read_timing(json);
+    if (json["buggify"]) {
+      for (const JsonNode& point : json["buggify"].list())
+        entry.points.push_back(read_point(JsonMembers(point)));
+    }
   }
   json.expect_no_more();
   return entry;

@@ -108,6 +108,11 @@ std::string problem_with_network(const ScriptEntry& entry) {
                        (change.target == kDisks && change.fault != FaultKind::kDelay))) {
     return R"(has a fault that does not fit its "target")";
   }
+  if (change.varies &&
+      (change.target != kNetwork || change.ms >= kUntilHealedMs ||
+       (change.fault != FaultKind::kDelay && change.fault != FaultKind::kReorder))) {
+    return R"(has "varies", which needs a delay or a reordering of up to some "ms")";
+  }
   if (change.from == 0 || change.to == 0) return "needs a node in each of its lists";
   if (std::abs(std::int64_t{change.ms}) > kUntilHealedMs ||
       (change.ms < 0 && change.fault != FaultKind::kSkew)) {
@@ -132,7 +137,7 @@ std::string problem_beside_burst(const ScriptEntry& entry, const Plan& plan) {
   const bool is_plain = entry.is(Verb::kInvoke) && plan.faults.empty() && entry.start == 0 &&
                         entry.sent == 0 && !entry.reconnects && !entry.is_unanswered &&
                         entry.delays == CallDelays{} && entry.awaits == ScriptEntry::Await::kNo &&
-                        entry.client.find('~') == std::string::npos;
+                        entry.client.find('~') == std::string::npos && entry.points.empty();
   if (!is_plain) {
     return "is in a script with a burst, which can have only a table's calls, without faults, "
            "spans, waits or delays";
@@ -147,6 +152,12 @@ std::string problem_with_entry(const ScriptEntry& entry, const Plan& plan) {
                        causalcheck::quoted(entry.client));
   }
   if (std::string problem = problem_with_network(entry); !problem.empty()) return problem;
+  for (const ArmedPoint& point : entry.points) {
+    if (!is_name_of_point(point.name))
+      return fmt::format("needs a name of 1 to {} bytes for each point", kPointNameBytesMax);
+    if (!entry.is(Verb::kInvoke) && entry.kind != ScriptEntry::Kind::kNetwork)
+      return R"(has "buggify", which only a call of a table or a change of a network can have)";
+  }
   if (entry.is(Verb::kNotified)) return "cannot be scripted: subscriptions are checked at the end";
   if (entry.end < entry.start || entry.end > kSpanMax || (entry.start == 0) != (entry.end == 0)) {
     return "needs a span of two ascending numbers from 1 on";
@@ -210,7 +221,7 @@ ScriptSize size_of(const CallScript& script) {
   ScriptSize size;
   for (const ScriptEntry& entry : script) {
     size.calls += entry.is_call() ? 1U : 0U;
-    size.faults += entry.faults.size() + (entry.change.fault ? 1 : 0);
+    size.faults += entry.faults.size() + entry.points.size() + (entry.change.fault ? 1 : 0);
   }
   return size;
 }
@@ -238,6 +249,10 @@ FaultSet faults_in(const CallScript& script) {
 
 bool has_hold(const CallScript& script) {
   return std::ranges::any_of(script, [](const ScriptEntry& one) { return one.hold.has_value(); });
+}
+
+bool has_points(const CallScript& script) {
+  return std::ranges::any_of(script, [](const ScriptEntry& one) { return !one.points.empty(); });
 }
 
 std::size_t settle_in(const CallScript& script) {
@@ -396,6 +411,8 @@ Attempt<void> validate_script(const Plan& plan) {
         entry.invocation.verb ==
             (plan.script[settle].timing.wait_ms ? ApiVerb::kOperation : ApiVerb::kWait);
     if (entry.hold && i >= settle) problem = R"(has a "hold", which cannot follow settle)";
+    if (!entry.points.empty() && i > settle)
+      problem = R"(has "buggify", which cannot follow settle)";
     if (i > settle && !can_be_repeated(entry) && !is_of_ending &&
         !(follows_damage(plan.script, settle) && is_plain_write(entry))) {
       problem = "follows settle, and is not a plain read";

@@ -14,6 +14,12 @@ namespace causalcheck {
 inline constexpr std::uint32_t kCallPatienceMs = 10;
 inline constexpr std::uint32_t kNetworkWaitMsMax = 100'000'000;
 
+inline constexpr std::size_t kPointNamesMax = 500;
+inline constexpr std::size_t kPointNameBytesMax = 200;
+[[nodiscard]] inline bool is_name_of_point(std::string_view name) {
+  return !name.empty() && name.size() <= kPointNameBytesMax;
+}
+
 /// Of all bursts of a script together.
 inline constexpr std::uint64_t kBurstCallsMax = 100'000;
 
@@ -32,6 +38,7 @@ struct ScriptSize {
 [[nodiscard]] std::vector<std::string> keys_of(const CallScript& script);
 [[nodiscard]] FaultSet faults_in(const CallScript& script);
 [[nodiscard]] bool has_hold(const CallScript& script);
+[[nodiscard]] bool has_points(const CallScript& script);
 /// The place of ApiVerb::kSettle, or else the size. Only reads and waits follow it, unless a file
 /// has just been damaged.
 [[nodiscard]] std::size_t settle_in(const CallScript& script);

@@ -105,6 +105,7 @@ ApiPlanner::Surveyed& ApiPlanner::surveyed(const Plan& like, const Options& opti
   offer.checks_events = offer_.checks_events;
   offer.has_storage_calls = offer_.has_storage_calls;
   offer.takes_byte_keys = offer_.takes_byte_keys;
+  offer.takes_points = offer_.takes_points;
   offer.needs_cascades = offer_.needs_cascades;
   if (offer.network)
     offer.json = offer.json.with("network",

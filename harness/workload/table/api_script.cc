@@ -335,6 +335,7 @@ class ApiScriptMaker {
       arguments_.try_near_capacity();
     // A value that repeats hides a lost write, which is how most bugs of protocols show.
     if (variety_.values && (!has_nodes() || draws_.one_in(8))) arguments_.vary_values();
+    if (variety_.values) arguments_.try_own_sizes();
     // Runs with disk faults are few, and a write that spills has to meet one.
     if (variety_.keys && menu_.contract.is_in_folder) arguments_.spill_writes();
     if (counts) arguments_.use_counters();
@@ -373,8 +374,7 @@ class ApiScriptMaker {
     constexpr std::uint32_t kRunsOfANewProcess = 64;
     if (may_replace_process() && draws_.one_in(kRunsOfANewProcess)) {
       calls_.add_call({ApiVerb::kReopen, kInNewProcess}, "A");
-    } else if (!aim_ && faults_.is_calm() &&
-               draws_.one_in(is_synchronous(menu_.offer) ? 256 : 32)) {
+    } else if (!aim_ && faults_.is_calm() && draws_.one_in(calls_.runs_per_pause())) {
       calls_.add_pause();
       layout_.length = std::min(layout_.length, kAimedCalls);
       calls_.add_calls();

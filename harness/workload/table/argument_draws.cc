@@ -9,6 +9,7 @@
 #include "checker/model/call_errors.h"
 #include "checker/visible.h"
 #include "harness/workload/table/arguments.h"
+#include "harness/workload/table/dictionary.h"
 
 namespace causalcheck {
 namespace {
@@ -17,6 +18,7 @@ constexpr std::array<std::uint32_t, 5> kTimesToLive{10'000, 10'000, 60'000, 60'0
 
 constexpr std::size_t kLargeBytesOfARun = 600'000;
 constexpr std::size_t kLargeBytesMin = 100;
+constexpr std::size_t kOwnSizesLeast = 16;  // values of one run
 
 /// `text` without its last character.
 std::string shorter_text(const std::string& text) {
@@ -98,7 +100,9 @@ void ArgumentDraws::vary_values() {
   const bool has_large = keys_.size() <= kFewKeysMax && draws_.one_in(12);
   for (const Datum& one : pools_.unusual_values) {
     const bool is_large = one.text().size() + one["$bytes"].text().size() >= 1000;
-    if ((has_large || !is_large) && draws_.one_in(is_large ? 3 : 5)) unusual_.push_back(one);
+    const bool is_own = std::ranges::count(pools_.own_values, one) > 0;
+    if (is_own ? draws_.one_in(2) : (has_large || !is_large) && draws_.one_in(is_large ? 3 : 5))
+      unusual_.push_back(one);
   }
   if (!sizes_.one_in(keys_.size() > kFewKeysMax ? 8 : 16)) return;
   large_bytes_ =
@@ -107,7 +111,16 @@ void ArgumentDraws::vary_values() {
   if (large_bytes_ >= kLargeBytesMin) large_values_left_ = kLargeBytesOfARun / large_bytes_;
 }
 
+void ArgumentDraws::try_own_sizes() {
+  const std::vector<Datum>& sizes = contract_.dictionary["sizes"].items();
+  if (sizes.empty() || contract_.values == ValueType::kNumber || !sizes_.one_in(3)) return;
+  large_bytes_ = static_cast<std::size_t>(sizes_.pick(sizes).number());
+  large_values_left_ = std::max(kOwnSizesLeast, kLargeBytesOfARun / large_bytes_);
+  has_own_sizes_ = true;
+}
+
 std::size_t ArgumentDraws::use_long_values(std::size_t bytes) {
+  has_own_sizes_ = false;
   large_bytes_ = std::min(bytes, longest_value(pools_));
   large_values_left_ = large_bytes_ >= kLargeBytesMin ? SIZE_MAX : 0;
   has_random_filler_ = true;
@@ -116,7 +129,9 @@ std::size_t ArgumentDraws::use_long_values(std::size_t bytes) {
 
 Datum ArgumentDraws::large_value() {
   --large_values_left_;
-  const std::size_t bytes = large_bytes_ - sizes_.below(large_bytes_ / 2);
+  const std::size_t bytes = has_own_sizes_
+                                ? std::min(size_near(large_bytes_, sizes_), longest_value(pools_))
+                                : large_bytes_ - sizes_.below(large_bytes_ / 2);
   const Datum plain = plain_value(contract_.values, values_);
   // The filler differs between values, so that a page of another value shows.
   std::string text = plain.is_text() ? plain.text() : plain["$bytes"].text();

@@ -37,6 +37,8 @@ class ArgumentDraws {
   void vary_values();
   /// Most values get up to so many bytes, as far as the store has taken such. Returns that limit.
   std::size_t use_long_values(std::size_t bytes);
+  /// Sometimes gives most values a size near one in the contract's dictionary.
+  void try_own_sizes();
   /// Values that can be incremented, or appended to.
   void use_counters() { counts_ = true; }
   void use_texts() { appends_ = true; }
@@ -95,6 +97,7 @@ class ArgumentDraws {
   std::size_t values_ = 0;
   std::size_t large_bytes_ = 0;  // of each large value, at most
   std::size_t large_values_left_ = 0;
+  bool has_own_sizes_ = false;        // `large_bytes_` is from the dictionary
   bool has_random_filler_ = false;    // which a store cannot compress
   std::map<Datum, Datum> written_{};  // the last value of each key, which a putIf may expect
   bool has_plain_steps_ = false;

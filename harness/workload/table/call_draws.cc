@@ -8,6 +8,7 @@
 
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/arguments.h"
+#include "harness/workload/table/dictionary.h"
 #include "harness/workload/table/handle_draws.h"
 
 namespace causalcheck {
@@ -199,7 +200,9 @@ void CallDraws::add_wait() {
   // A value outlives two such waits only if a write between them has renewed it.
   const double most_of_ttl = std::min<double>(std::ceil(0.7 * menu_.contract.ttl_ms), kLongTtlMs);
   const bool fits_ttl = is_moved && most_of_ttl > 0 && draws_.one_in(2);
-  const Datum ms = Datum::of_number(fits_ttl   ? most_of_ttl
+  const bool is_own = is_moved && has_durations(menu_.contract) && draws_.one_in(2);
+  const Datum ms = Datum::of_number(is_own     ? own_duration_ms(menu_.contract, draws_)
+                                    : fits_ttl ? most_of_ttl
                                     : is_moved ? draws_.one_of(kWaits)
                                                : kRealWaitMs);
   const Datum is_late = Datum::of_boolean(is_moved && draws_.one_in(3));
@@ -264,9 +267,31 @@ void CallDraws::add_redelivery_wait() {
   add_call({ApiVerb::kWait}, "A").arguments = Datum::of_list({ms, Datum::of_boolean(false)});
 }
 
+std::uint32_t CallDraws::runs_per_pause() const {
+  const bool is_free = menu_.pools.moves_clock || menu_.offer.has_storage_calls;
+  if (is_free && has_durations(menu_.contract)) return 4;
+  return is_synchronous(menu_.offer) ? 256 : 32;
+}
+
 void CallDraws::add_pause() {
-  const Datum ms = Datum::of_number(draws_.one_of<4>({2, 5, 12, kRealWaitMs}));
-  add_call({ApiVerb::kWait}, "A").arguments = Datum::of_list({ms, Datum::of_boolean(false)});
+  constexpr std::uint32_t kRealPauseMsMax = 1000;
+  // A wait of a simulation is a call, and has to end before the limit of calls.
+  constexpr std::uint32_t kSimulatedWaitMs = 5000;
+  constexpr std::uint32_t kSimulatedWaitsMax = 150;
+  const bool is_simulated = menu_.offer.has_storage_calls;
+  auto ms = static_cast<std::uint32_t>(draws_.one_of<4>({2, 5, 12, kRealWaitMs}));
+  if (has_durations(menu_.contract) && !draws_.one_in(4)) {
+    const std::uint32_t own = own_duration_ms(menu_.contract, draws_);
+    if (own <= (is_simulated              ? kSimulatedWaitMs * kSimulatedWaitsMax
+                : menu_.pools.moves_clock ? UINT32_MAX
+                                          : kRealPauseMsMax))
+      ms = own;
+  }
+  for (std::uint32_t part = 0; ms > 0; ms -= part) {
+    part = is_simulated ? std::min(ms, kSimulatedWaitMs) : ms;
+    add_call({ApiVerb::kWait}, "A").arguments =
+        Datum::of_list({Datum::of_number(part), Datum::of_boolean(false)});
+  }
 }
 
 }  // namespace causalcheck

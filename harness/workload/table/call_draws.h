@@ -64,8 +64,9 @@ class CallDraws {
   void read_all_keys(const std::string& client);
   /// Makes the run's values suit `increment` if it `may_count`, and otherwise `append`.
   void use_counters_or_texts(bool may_count);
-  /// Waits for a few milliseconds of real time.
+  /// Waits for a few milliseconds of real time, or for a duration of the contract's dictionary.
   void add_pause();
+  [[nodiscard]] std::uint32_t runs_per_pause() const;
   /// Waits until a queue has redelivered what was not acknowledged.
   void add_redelivery_wait();
   /// Takes a message from the queue, and gives it back.

@@ -98,6 +98,8 @@ constexpr auto kGapRows = std::to_array<GapRow>({
      "a node did not do the same in two runs of one plan"},
     {Gap::kForbiddenFault, "the-fault-NAME", "the fault {}", "this machine forbids it: {}",
      "the default or the profile has this fault, and the machine forbids it"},
+    {Gap::kPoint, "point-NAME", "point {}", "{}",
+     "this `sometimes` or `buggify` was true in no run"},
     {Gap::kUnprefixedKeys, "", "keys without a prefix", "they could be keys of others; {}"},
     {Gap::kPathKeys, "", "keys that are nested paths", "{}"},
     {Gap::kByteKeys, "", "keys that are not UTF-8",

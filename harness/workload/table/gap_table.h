@@ -47,6 +47,7 @@ enum class Gap : std::uint8_t {
   kSecondStore,
   kExactReplay,
   kForbiddenFault,
+  kPoint,
   // The rest are hints: the store does not promise them, or the chosen mode cannot reach them.
   kUnprefixedKeys,
   kPathKeys,

@@ -10,6 +10,7 @@
 #include "checker/consistency.h"
 #include "harness/support/text/nearest_word.h"
 #include "harness/support/text/words.h"
+#include "harness/workload/table/dictionary.h"
 #include "harness/workload/table/network/network_offer.h"
 #include "harness/workload/table/pools.h"
 
@@ -75,6 +76,9 @@ std::vector<ContractField> contract_fields() {
       {"tolerates", false, true},
       {"takes_node", false, false, {}, {}, true},
       {"removes_node", false, false, {}, {}, true},
+      {"raft", true},
+      {"points", false, false, {}, {}, true},
+      {"dictionary", false},
       {"untested", false, false, {}, {}, true},
       {"watch",
        false,
@@ -114,7 +118,9 @@ Attempt<void> validate_contract(const Datum& fields) {
   for (const auto& [name, value] : fields.members()) {
     const auto field = std::ranges::find(kFields, name, &ContractField::name);
     if (field != kFields.end()) {
-      if (const Attempt<void> valid = validate_field(*field, value); !valid) return valid;
+      const Attempt<void> valid = name == "dictionary" ? validate_dictionary(ContractTerms(fields))
+                                                       : validate_field(*field, value);
+      if (!valid) return valid;
       continue;
     }
     std::vector<std::string> names;
@@ -176,6 +182,11 @@ Attempt<void> validate_offer(const Datum& json) {
     return Refusal::because(R"(the contract's durability is "sync", so the table needs sync)");
   }
   if (const Attempt<void> valid = validate_contract(json["contract"]); !valid) return valid;
+  if ((offer.contract.is_raft || !offer.contract.points.is_null()) && !offer.takes_points) {
+    return Refusal::because(
+        "the contract's raft and points need the library that comes with this program; update the "
+        "one that the test uses");
+  }
   if (offer.contract.has_byte_keys() && !offer.takes_byte_keys) {
     return Refusal::because(
         "the contract's keys list the family bytes, but this table's keys are text; remove it. "

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "checker/byte_keys.h"
+#include "harness/workload/table/dictionary.h"
 
 namespace causalcheck {
 namespace {
@@ -137,6 +138,7 @@ Pools pools_for(const TableOffer& offer) {
   }
   if (contract.stores_null) values.insert(values.end(), 3, Datum());
   if (offer.network) fit_to_nodes(contract, pools);
+  add_dictionary(contract, pools);
   return pools;
 }
 

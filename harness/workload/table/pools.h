@@ -28,6 +28,7 @@ inline constexpr std::uint32_t kLongTtlMs = 2'246'400'000;  // 26 days
 struct Pools {
   std::vector<KeyFamily> families{};
   std::vector<Datum> unusual_values{};
+  std::vector<Datum> own_values{};  // those of them that come from the contract's dictionary
   bool has_empty_lists = true;
   bool has_long_lists = true;
   bool has_repeats = true;          // of a key in one call

@@ -3,11 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "checker/model/call_errors.h"
+#include "harness/workload/table/dictionary.h"
 
 namespace causalcheck {
 namespace scale {
@@ -16,8 +18,6 @@ namespace {
 // Each starts a process. So many take a store past its tenth file.
 constexpr std::size_t kCutsMax = 13;
 constexpr std::size_t kGenerations = 104;
-// A record has a header and a key of together up to so many bytes.
-constexpr std::size_t kOverheadMax = 60;
 constexpr std::size_t kKeyBytes = 4;
 // More would often be flushed before the recovery could meet it.
 constexpr std::size_t kSectionBytesMax = 1U << 20U;
@@ -43,9 +43,12 @@ class Scale : ScriptDraws {
   }
 
   void add_sizes() {
-    for (const std::size_t block : {512U, 4096U, 32'768U, 65'536U}) {
-      if (has_blocks(menu) && (menu.pools.has_huge_values || block < longest_value(menu.pools)))
-        sweep(block);
+    std::set<std::size_t> blocks;
+    if (has_blocks(menu)) blocks = {512, 4096, 32'768, 65'536};
+    for (const Datum& size : menu.contract.dictionary["sizes"].items())
+      blocks.insert(static_cast<std::size_t>(size.number()));
+    for (const std::size_t block : blocks) {
+      if (menu.pools.has_huge_values || block < longest_value(menu.pools)) sweep(block);
     }
     if (!menu.pools.has_huge_values) return;
     put(0, 0);
@@ -99,8 +102,8 @@ class Scale : ScriptDraws {
       log.bytes += kKeyBytes + put(keys_++, bytes);
       ++log.records;
     };
-    while (log.most() + 2 * kOverheadMax < end) {
-      append(std::min(end - log.most() - kOverheadMax - draws.below(kOverheadMax / 2),
+    while (log.most() + 2 * kRecordOverheadMax < end) {
+      append(std::min(end - log.most() - kRecordOverheadMax - draws.below(kRecordOverheadMax / 2),
                       longest_value(menu.pools)));
     }
     while (log.least() <= end) append(0);
@@ -110,7 +113,8 @@ class Scale : ScriptDraws {
 
   void sweep(std::size_t block) {
     std::vector<std::size_t> sizes;
-    for (std::size_t bytes = block - kOverheadMax; bytes < block + 4; ++bytes)
+    for (std::size_t bytes = block - std::min(block, kRecordOverheadMax);
+         bytes <= block + kBytesPastASize; ++bytes)
       sizes.push_back(bytes);
     if (draws.one_in(2)) std::ranges::reverse(sizes);
     while (!sizes.empty()) {

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import enum
 import functools
 import math
 import random
 import sys
 import threading
 import time
-from collections import defaultdict
+from collections import defaultdict, deque
 from collections.abc import Callable, Coroutine, Iterator
 from typing import TYPE_CHECKING, Any
 
@@ -30,7 +31,7 @@ if TYPE_CHECKING:
 
 _TIMER_MS_MAX = 2**31
 _MASK = 0xFFFFFFFF
-_Copy = tuple[int, dict[Any, Any]]  # of `kept`, with its number
+_Write = tuple[object, dict[Any, Any]]  # a part of `kept` or None, and a copy that has at least that part
 
 
 def errors_of_nodes() -> tuple[type[BaseException], ...]:
@@ -97,18 +98,34 @@ class Life:
         self.on_connect: Callable[..., object] | None = None
         self.state: Callable[[], object] | None = None
         self.state_text: str | None = None  # the last one that was traced
+        self.watched: dict[str, object] | None = None  # the last fields that were reported
         self.sync_due = 0  # of its last sync
+        self.syncing: deque[list[_Write]] = deque()  # of each sync that has not ended: its write, and then those that have overtaken it
 
-    def sync(self, done: Callable[[], object]) -> None:
+    def sync(self, part: object, done: Callable[[], object]) -> None:
         def end() -> object:
-            self.host.make_durable(copy)
+            self.host.make_durable(self.syncing.popleft())
             return done()
 
         if self.is_alive:
-            copy = self.host.copy_kept()
+            self.syncing.append([self.host.write_of(part)])
             self.network.note(self.host, "sync")
             self.sync_due = max(self.sync_due, self.network.clock + self.host.sync_ms)
             self.network.schedule(self, self.sync_due, end)
+
+    def sync_now(self, part: object) -> None:
+        if self.is_alive:
+            write = self.host.write_of(part)
+            self.host.make_durable([write])
+            for writes in self.syncing:
+                writes.append(write)
+
+    def watch(self, state: Any, names: list[str]) -> bool:
+        """Takes those of `names` that `state` has. Returns whether they have changed."""
+        given = state if isinstance(state, dict) else {name: getattr(state, name) for name in names if hasattr(state, name)}
+        last = self.watched
+        self.watched = {name: given[name].name if isinstance(given[name], enum.Enum) else given[name] for name in names if name in given}
+        return self.watched != last
 
     def timer(self, ms: float, fire: Callable[[], object], repeats: bool) -> Callable[[], None]:
         """Returns what cancels it."""
@@ -130,9 +147,9 @@ class Host:
         self.life = Life(self)
         self.inbox: list[tuple[int, int, Event]] = []
         self.is_paused = self.keeps_messages = False
-        self.skew = self.copies = 0
+        self.skew = 0
         self.sync_ms: int = 1
-        self.durable: _Copy = 0, {}
+        self.durable: dict[Any, Any] = {}
         self.drawn_at = self.draws = 0
         self.seeded: tuple[int, random.Random] | None = None  # a time, and the entropy of that time
 
@@ -140,7 +157,9 @@ class Host:
         """Begins a life, and returns its table. Raises what the user's function raises."""
         network, nodes = self.network, self.network.nodes
         if is_synced:
-            self.kept = copy_of(self.durable[1], "node.kept")
+            self.kept = copy_of(self.durable, "node.kept")
+        else:
+            self.durable = copy_of(self.kept, "node.kept")
         if self.life.loop.is_ending:
             self.life = Life(self)
         life = self.life
@@ -164,14 +183,13 @@ class Host:
         network.inspect(life)
         return life.store.table
 
-    def copy_kept(self) -> _Copy:
+    def write_of(self, part: object) -> _Write:
         self.network.has_syncs = True
-        self.copies += 1
-        return self.copies, copy_of(self.kept, "node.kept")
+        return part, copy_of(self.kept if part is None else {name: one for name, one in self.kept.items() if name == part}, "node.kept")
 
-    def make_durable(self, copy: _Copy) -> None:
-        if copy[0] > self.durable[0]:
-            self.durable = copy
+    def make_durable(self, writes: list[_Write]) -> None:
+        for part, copy in writes:
+            self.durable = copy if part is None else {**{name: one for name, one in self.durable.items() if name != part}, **copy}
         self.network.note(self, "synced")
 
     def die(self) -> None:

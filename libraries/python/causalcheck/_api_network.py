@@ -19,6 +19,7 @@ from ._api_errors import AdapterError, problem_of
 from ._api_host import Host, Life, drive, errors_of_nodes, globals_of
 from ._api_loop import PLAIN, NodeLoop
 from ._api_node import Nodes
+from ._api_points import points
 from ._api_store import SKIPPED, Table
 from ._world import active, real_monotonic
 
@@ -65,9 +66,9 @@ class _Call(Event):
 
 
 class _Rule:
-    def __init__(self, mode: str, ms: int, count: int, fault: int) -> None:
-        self.mode, self.ms, self.count, self.fault = mode, ms, count, fault
-        self.has_hit = False
+    def __init__(self, mode: str, ms: int, count: int, fault: int, delays: list[int] | None = None) -> None:
+        self.mode, self.delays, self.count, self.fault = mode, delays or [ms], count, fault
+        self.messages = 0  # that it has met
 
 
 class _Link:
@@ -79,7 +80,7 @@ class _Link:
 
 
 def _nothing_told() -> _Json:
-    return {"at": [], "ended": [], "passed": [], "hits": [], "sends": [], "receipts": [], "notes": []}
+    return {"at": [], "ended": [], "passed": [], "hits": [], "sends": [], "receipts": [], "notes": [], "fired": [], "watched": []}
 
 
 def _at_once(result: Any, name: str) -> Any:
@@ -98,7 +99,7 @@ class Network:
     __slots__ = ("awaited", "burst", "burst_at", "burst_max", "caller", "calls_made", "checks", "clock", "current", "deadline", "deepest", "depth",
                  "earlier_burst", "finished", "has_begun", "has_syncs", "hosts", "journal", "left", "links", "longest", "loops_of_generators", "mark",
                  "moved", "nodes", "noted", "open", "queue", "scheduled", "seed", "sends_by_depth", "shortest", "states", "tick", "tokens", "told",
-                 "traced", "traces", "until", "verdict")
+                 "traced", "traces", "until", "verdict", "watched")
 
     def __init__(self, nodes: Nodes, caller: _Caller, run: _Json, mark: Callable[[str], None] | None = None) -> None:
         """`run` is the `api` of the request `reset`."""
@@ -125,6 +126,7 @@ class Network:
         self.loops_of_generators: dict[int, NodeLoop] = {}  # by the id of an async generator
         self.states: list[object] = [None] * nodes.count
         self.checks = False  # whether inspections call the verb `invariant`
+        self.watched: list[str] = []  # the fields of each state that the harness checks
         self.has_syncs = self.has_begun = False
         self.told = _nothing_told()
         self.verdict: _Json = {}  # a failure, a broken invariant, a storm, or why control is lost; each ends the run
@@ -154,7 +156,7 @@ class Network:
         if "lost" in self.verdict:
             return {"outcome": "info", "text": self.verdict["lost"]}
         return {"api": {**told, **self.verdict, "now": [self.tick, self.clock], "timers": [self.shortest, self.longest], "depth": self.deepest,
-                        "syncs": self.has_syncs, "full": len(self.queue) >= _STORM_EVENTS}}
+                        "syncs": self.has_syncs, "full": len(self.queue) >= _STORM_EVENTS, **points.take_rows()}}
 
     def close(self) -> None:
         with globals_of(self):
@@ -244,7 +246,7 @@ class Network:
 
     def _apply(self, rule: _Rule, message: _Message) -> None:
         link = message.link
-        usual, late = max(self.clock + 1, link.floor), self.clock + 1 + rule.ms
+        usual, late = max(self.clock + 1, link.floor), self.clock + 1 + rule.delays[rule.messages % len(rule.delays)]
         if rule.mode == "copy":
             self._post(usual, message)
             self._post(late, _Message(link, copy_of(message.content, "a message"), message.depth, message.sent))
@@ -253,9 +255,9 @@ class Network:
             self._post(link.floor, message)
         elif rule.mode == "reorder":
             self._post(late, message)
-        if not rule.has_hit:
-            rule.has_hit = True
+        if rule.messages == 0:
             self.told["hits"].append(rule.fault)
+        rule.messages += 1
         rule.count -= 1
         if rule.count == 0:
             link.rule = None
@@ -347,6 +349,9 @@ class Network:
             self.noted += 1
             self._trace("notes", host.id, kind, text)
 
+    def note_fired(self, number: int) -> None:
+        self._trace("fired", self.current.host.id, number)
+
     def inspect(self, life: Life) -> None:
         if not life.is_alive or self.verdict:
             return
@@ -367,6 +372,8 @@ class Network:
         if self.traces and (text := text_of(state)) != life.state_text:
             life.state_text = text
             self.note(life.host, "state", text)
+        if self.watched and life.watch(state, self.watched):
+            self.told["watched"].append([self.tick, self.clock, life.host.id, life.watched])
         if invariant := self.nodes.invariant:
             before = self.states[:]
             self.states[life.host.id] = copy_of(state, "a state")
@@ -407,8 +414,8 @@ class Network:
             self.left -= 1
         return life.on_message(message.link.sender, message.content) if life.on_message else None
 
-    def _link(self, sender: int, to: int, mode: str, ms: int, count: int, fault: int) -> None:
-        self.links[sender][to].rule = _Rule(mode, ms, count, fault)
+    def _link(self, sender: int, to: int, *rule: Any) -> None:
+        self.links[sender][to].rule = _Rule(*rule)
 
     def _heal(self, sender: int, to: int) -> None:
         link = self.links[sender][to]
@@ -432,6 +439,9 @@ class Network:
 
     def _check(self, _: int) -> None:
         self.checks = True
+
+    def _watch(self, _: int, names: list[str]) -> None:
+        self.watched = names
 
     def _pause(self, node: int) -> None:
         self.hosts[node].is_paused = True
@@ -523,4 +533,4 @@ def _learn_of(life: Life, link: _Link, connection: int) -> object:
 _STEPS: dict[str, Callable[..., None]] = {
     "run": Network._run, "call": Network._call, "link": Network._link, "heal": Network._heal, "crash": Network._crash,
     "start": Network._start, "pause": Network._pause, "resume": Network._resume, "skew": Network._skew, "connect": Network._connect,
-    "disk": Network._disk, "check": Network._check}
+    "disk": Network._disk, "check": Network._check, "points": lambda _, __, orders: points.apply(orders), "watch": Network._watch}

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Any, TypeVar, overload
 
+from ._api_points import points
+
 if TYPE_CHECKING:
     from ._api_host import Life
 
@@ -45,25 +47,35 @@ class Node:
         return self._life.kept
 
     @overload
-    def sync(self) -> Awaitable[None]: ...
+    def sync(self, *, part: object = None) -> Awaitable[None]: ...
 
     @overload
-    def sync(self, done: Callable[[], object]) -> None: ...
+    def sync(self, done: Callable[[], object], *, part: object = None) -> None: ...
 
-    def sync(self, done: Callable[[], object] | None = None) -> Awaitable[None] | None:
-        """Starts to make `kept` durable, as it is now, and then calls `done`. Without `done`, await the result. Syncs end in order."""
+    def sync(self, done: Callable[[], object] | None = None, *, part: object = None) -> Awaitable[None] | None:
+        """Starts to make `kept`, or `kept[part]`, durable as it is now, and then calls `done`. Without `done`, await the result.
+
+        Syncs end in order.
+        """
         if done is not None:
-            self._life.sync(_checked("sync", done))
+            self._life.sync(part, _checked("sync", done))
             return None
         future = self._life.loop.create_future()
-        self._life.sync(lambda: None if future.done() else future.set_result(None))
+        self._life.sync(part, lambda: None if future.done() else future.set_result(None))
         return future
 
-    def sync_now(self) -> None:
-        """Makes `kept` durable at once."""
-        life = self._life
-        if life.is_alive:
-            life.host.make_durable(life.host.copy_kept())
+    def sync_now(self, *, part: object = None) -> None:
+        """The same at once."""
+        self._life.sync_now(part)
+
+    def buggify(self, name: str) -> bool:
+        """As that of the environment, and false after the node's crash."""
+        return self._life.is_alive and points.buggify(name)
+
+    def sometimes(self, name: str, condition: object) -> None:
+        """As that of the environment."""
+        if self._life.is_alive:
+            points.sometimes(name, condition)
 
     def send(self, to: int, message: object) -> None:
         """Sends a copy of `message`."""

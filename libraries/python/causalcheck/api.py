@@ -18,6 +18,7 @@ from ._api_errors import LANGUAGE_ERRORS, Outcomes, error_fields, facts_of, note
 from ._api_keys import has_byte_keys, keys_as_bytes
 from ._api_model import OwnModel, has_map
 from ._api_node import Invariant, Node, Nodes
+from ._api_points import points
 from ._api_store import MISSING, Clock, OpenStore, Table, blocking, camel_case, connect_arguments, function_of
 
 if TYPE_CHECKING:
@@ -68,6 +69,16 @@ class Environment:
         from .simulation import gated
 
         return cast("_T", gated(inner, **methods))
+
+    @staticmethod
+    def buggify(name: str) -> bool:
+        """Usually false. When the test makes it true, the store takes a rare path, such as failing this write. See docs/guide/points.md."""
+        return points.buggify(name)
+
+    @staticmethod
+    def sometimes(name: str, condition: object) -> None:
+        """Names a condition that has to be true in some run."""
+        points.sometimes(name, condition)
 
     @staticmethod
     def nodes(count: int, start: Callable[[Node], object], /, *, invariant: Invariant | None = None, **contract: object) -> Nodes:
@@ -188,7 +199,7 @@ class _ApiAdapter(_Adapter):
             raise TypeError("nodes cannot be combined with folder, simulate or clock: the network has its own crashes and virtual time")
         from ._api_network import Network  # late, for asyncio slows the start of every adapter
 
-        self.network = Network(nodes, self.call, run, _mark_output if run.get("marks") else None)
+        self.network = points.network = Network(nodes, self.call, run, _mark_output if run.get("marks") else None)
         return self.network.begin()
 
     def offer_of(self, store: OpenStore) -> _Json:
@@ -249,7 +260,7 @@ class _ApiAdapter(_Adapter):
         overlaps = self.is_simulated or not self.hello["in_turn"] or bool(self.hello.get("process_per_client"))
         offer.update(options=self.options, disposable=self.is_disposable, owned=self.is_disposable, probes=True,
                      overlaps=overlaps, cascade=_takes_cascade(store), clock=Clock.is_installed, stretches="sequential", drains=False,
-                     reads_nodes=True, bursts=True, nests=True)
+                     reads_nodes=True, bursts=True, nests=True, points=True)
         if self.network:
             offer.update(overlaps=True, stretches="overlapping")
         served_by = _served_as("api", offer["connects"], self.call.is_driven or any(map(_is_async_function, store.table.values())))
@@ -276,6 +287,7 @@ class _ApiAdapter(_Adapter):
 
     def end_run(self) -> None:
         store, threads = self.open_store, list(self.threads.values())
+        points.end_run()
         super().end_run()
         for thread in threads:  # they close their connections
             thread.shutdown()
@@ -336,10 +348,12 @@ class _ApiAdapter(_Adapter):
             ends = method == "reopen" or not request["session"] or (method == "reconnect" and session.client == arguments[0])
             if ends and number in self.threads and number != request["session"]:
                 self.threads[number].submit(self.disconnect, session).result()
-        return {"api": store.stretch(request["calls"], request["call_timeout_ms"], request.get("burst", False))}
+        points.apply(request.get("points", ()))
+        return {"api": {**store.stretch(request["calls"], request["call_timeout_ms"], request.get("burst", False)), **points.take_rows()}}
 
     def reset(self, request: _Json) -> _Json:
         super().perform(request, "")
+        points.begin_run()
         api = request.get("api", {})
         folder = self.mounted if self.is_in_folder else None
         store = self.open_store = self.new_store(api.get("options", {}), api.get("prefix", ""), folder, api)

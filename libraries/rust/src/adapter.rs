@@ -7,6 +7,7 @@ use crate::error::{misuse, Result};
 use crate::json::{object, Value};
 use crate::network::Network;
 use crate::panics::error_on_panic;
+use crate::points::{with_points, Points};
 use crate::store::{Opener, Store, Tokens};
 use crate::{lock, Env, Test};
 use std::collections::BTreeSet;
@@ -87,7 +88,7 @@ impl<'a> Adapter<'a> {
             "cascade": table.is_map() && contract["ttl_ms"].int() == 0 && contract["durability"].text() != "sync",
             "overlaps": store.overlaps, "stretches": if store.overlaps { "overlapping" } else { "sequential" },
             "bursts": true,
-            "nests": true,
+            "nests": true, "points": true,
         };
         let hello = object! {
             "protocol": 2, "api": self.offer(&store)?.merged(api), "in_turn": !store.overlaps, "key_separator": "-",
@@ -129,6 +130,7 @@ impl<'a> Adapter<'a> {
     }
 
     pub fn reset(&mut self, request: &Value) -> Result<Value> {
+        with_points(Points::begin_run);
         let api = &request["api"];
         let env = match self.mounted.clone() {
             Some(folder) if self.test.has_folder => Env { folder, name: "causalcheck".into(), ..Env::default() },
@@ -161,6 +163,7 @@ impl<'a> Adapter<'a> {
     }
 
     pub fn end_run(&mut self) {
+        with_points(Points::end_run);
         let run = mem::take(&mut self.run);
         if let Some(network) = run.network {
             drop(network);

@@ -101,6 +101,9 @@ impl Contract {
         lag "lag_ms": Duration,
         watch "watch": &[&str],
         untested "untested": &[&str],
+        points "points": &[&str],
+        dictionary "dictionary": Dictionary,
+        raft "raft": bool,
         links "links": Links,
         restarts "restarts": bool,
         skew "skew_ms": Duration,
@@ -110,5 +113,29 @@ impl Contract {
         tolerates "tolerates": usize,
         takes_node "takes_node": &[&str],
         removes_node "removes_node": &[&str],
+    }
+}
+
+/// The store's own keys, values, sizes in bytes and durations. Runs use them and their neighbours.
+#[derive(Clone, Debug, Default)]
+#[must_use]
+pub struct Dictionary(Value);
+
+impl Dictionary {
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    fields! {
+        keys "keys": &[&str],
+        values "values": &[&str],
+        sizes "sizes": &[usize],
+        durations "durations": &[Duration],
+    }
+}
+
+impl From<Dictionary> for Value {
+    fn from(dictionary: Dictionary) -> Value {
+        dictionary.0
     }
 }

@@ -122,6 +122,8 @@ conversions! {
     std::time::Duration => |duration| Value::Number(duration.as_millis() as f64),
     &str => |text| Value::Text(text.into()),
     &[&str] => |texts| texts.iter().copied().collect(),
+    &[usize] => |numbers| numbers.iter().copied().collect(),
+    &[std::time::Duration] => |durations| durations.iter().copied().collect(),
     String => |text| Value::Text(text),
     Vec<u8> => |bytes| Value::Bytes(bytes),
     Vec<Value> => |items| Value::List(items),

@@ -33,6 +33,7 @@ mod methods;
 mod network;
 mod node;
 mod panics;
+mod points;
 mod runner;
 mod serve;
 mod store;
@@ -44,7 +45,7 @@ mod world;
 pub use answer::Answer;
 pub use arguments::{Data, Param, Range, Step, StepResult, Write};
 pub use contract::{
-    Claim, Consistency, Contract, Cursors, Durability, Eviction, Fault, FileSystem, Links, QueueOrder, Scope, Values,
+    Claim, Consistency, Contract, Cursors, Dictionary, Durability, Eviction, Fault, FileSystem, Links, QueueOrder, Scope, Values,
 };
 pub use env::Env;
 pub use error::{Error, Rejected, Result, Unavailable};

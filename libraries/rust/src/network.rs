@@ -9,6 +9,7 @@ use crate::json::{object, Value};
 use crate::methods::verb_of;
 use crate::node::{AnyState, Nodes, Process};
 use crate::panics::{charge, error_on_panic};
+use crate::points::{fields_in, with_points, Points};
 use crate::store::{Call, Opener, Store, Tokens};
 use crate::world::{Countdown, Counted, Event, Life, Mode, Position, Rule, World};
 use crate::{lock, Env};
@@ -82,6 +83,9 @@ struct Inspection {
     states: Vec<AnyState>,
     /// By node: the latest one of its current life.
     texts: BTreeMap<usize, String>,
+    /// The fields of each state that the harness checks, and by node their latest values.
+    watched: Value,
+    fields: BTreeMap<usize, Value>,
     calls_verb: bool,
     broken: Option<Value>,
 }
@@ -113,6 +117,7 @@ impl<'a> Network<'a> {
             has_journal: !run["journal"].text().is_empty(),
             inspection,
         };
+        with_points(|points| points.network = Some((Arc::clone(&network.world), 0)));
         (0..network.nodes.count).try_for_each(|id| error_on_panic(|| network.start(id, false)))?;
         if !network.nodes.invariants.is_empty() && !network.hosts[0].process.has_state() {
             return misuse("the invariant of a network needs the states of its nodes; call Node::state when a node starts");
@@ -143,12 +148,15 @@ impl<'a> Network<'a> {
             object! {"at": mem::take(&mut self.at), "ended": mem::take(&mut self.ended), "passed": mem::take(&mut self.passed)};
         let failure = self.failure.clone().map(|failure| object! {"failure": failure});
         let broken = self.inspection.broken.clone().map(|broken| object! {"broken": broken});
+        let fields = fields.merged(with_points(Points::take_rows));
         Ok(lock(&self.world).report().merged(fields).merged(failure.into()).merged(broken.into()))
     }
 
     /// Comes before any code of a node.
     fn enter(&mut self, node: usize) {
-        self.current = node;
+        if mem::replace(&mut self.current, node) != node {
+            with_points(|points| points.network.iter_mut().for_each(|(_, current)| *current = node));
+        }
         if self.marks {
             let world = lock(&self.world);
             mark_output(&format!("node {} {} {node}", world.tick, world.clock));
@@ -189,8 +197,9 @@ impl<'a> Network<'a> {
                     "copy" => Mode::Copy,
                     other => return Err(format!("there is no mode {other:?}").into()),
                 };
-                let rule = Rule { mode, ms: number(4), count: number(5), fault: number(6), has_hit: false };
-                lock(&self.world).links[a][b].rule = Some(rule);
+                let rule = Rule { mode, ms: number(4), count: number(5), fault: number(6), messages: 0 };
+                let link = &mut lock(&self.world).links[a][b];
+                (link.rule, link.delays) = (Some(rule), step.at(7).items().iter().map(Value::int).collect());
             }
             "heal" => lock(&self.world).heal(a, b),
             "crash" => self.crash(a, step.at(2).is_true()),
@@ -200,6 +209,8 @@ impl<'a> Network<'a> {
             }
             "disk" => lock(&self.world).sync_times[a] = number(2),
             "check" => self.inspection.calls_verb = true,
+            "points" => with_points(|points| points.apply(step.at(2))),
+            "watch" => self.inspection.watched = step.at(2).clone(),
             "pause" => self.hosts[a].is_paused = true,
             "resume" => self.resume(a),
             "skew" => lock(&self.world).skews[a] = number(2),
@@ -311,9 +322,17 @@ impl<'a> Network<'a> {
     }
 
     fn check_state(&mut self, node: usize) {
-        let Inspection { states, texts, broken, .. } = &mut self.inspection;
-        if let Some((state, text)) = self.hosts[node].process.read_state() {
-            if let Some(text) = text.filter(|text| texts.get(&node) != Some(text)) {
+        let Inspection { states, texts, watched, fields, broken, .. } = &mut self.inspection;
+        let needs_text = watched.given().is_some() || lock(&self.world).notes_to_trace > 0;
+        if let Some((state, text)) = self.hosts[node].process.read_state(needs_text) {
+            let is_new = text.is_some() && texts.get(&node) != text.as_ref();
+            if let Some(text) = text.as_ref().filter(|_| watched.given().is_some() && (is_new || !fields.contains_key(&node))) {
+                let now = fields_in(text, watched);
+                if fields.insert(node, now.clone()).as_ref() != Some(&now) {
+                    lock(&self.world).note_watched(node, now);
+                }
+            }
+            if let Some(text) = text.filter(|_| is_new) {
                 lock(&self.world).note(node, "state", &text);
                 texts.insert(node, text);
             }
@@ -381,6 +400,7 @@ impl<'a> Network<'a> {
         host.process.die();
         self.inspection.states[id] = None;
         self.inspection.texts.remove(&id);
+        self.inspection.fields.remove(&id);
         (host.is_paused, host.keeps_messages) = (false, keeps_messages);
         host.inbox.retain(|(_, event)| keeps_messages && matches!(event, Event::Message(_)));
         for number in Vec::from_iter(self.calls.iter().filter(|(_, open)| open.node == id).map(|(number, _)| *number)) {

@@ -3,9 +3,11 @@
 use crate::error::{misuse, Located};
 use crate::methods::Methods;
 use crate::panics::frame_at;
+use crate::points::with_points;
 use crate::world::{Alarm, Life, Payload};
 use crate::{lock, AnyTable, Env, Exclusive, Result, Table};
 use std::any::{type_name, Any};
+use std::collections::VecDeque;
 use std::fmt::{self, Debug};
 use std::mem;
 use std::ops::{Deref, DerefMut};
@@ -107,7 +109,7 @@ impl Env {
         let disks = Vec::from_iter((0..count).map(|_| Arc::<Mutex<Disk<K>>>::default()));
         let revive = move |life: Arc<Life>, is_synced| -> Box<dyn Process> {
             let (disk, start) = (Arc::clone(&disks[life.id]), Arc::clone(&start));
-            let kept = RwLock::new(if is_synced { lock(&disk).durable.clone() } else { mem::take(&mut lock(&disk).at_crash) });
+            let kept = RwLock::new(lock(&disk).begin_life(is_synced));
             let (target, on_message, on_connect, state) = Default::default();
             Box::new(Node(Arc::new(Parts { life, count, start, kept, disk, target, on_message, on_connect, state })))
         };
@@ -161,9 +163,20 @@ type StateReader<S> = dyn Fn(&S, bool) -> (Box<dyn Any>, Option<String>) + Send 
 struct Disk<K> {
     at_crash: K,
     durable: K,
-    /// The number of the sync that made `durable`, from 1 on.
-    durable_sync: u64,
-    syncs: u64,
+    /// Of each sync that has not ended: its write, and then those that have overtaken it.
+    syncing: VecDeque<Vec<DiskWrite<K>>>,
+}
+
+type DiskWrite<K> = Arc<dyn Fn(&mut K) + Send + Sync>;
+
+impl<K: Clone + Default> Disk<K> {
+    fn begin_life(&mut self, is_synced: bool) -> K {
+        self.syncing.clear();
+        if !is_synced {
+            self.durable = mem::take(&mut self.at_crash);
+        }
+        self.durable.clone()
+    }
 }
 
 struct Parts<S, M, K> {
@@ -227,31 +240,60 @@ impl<S: Send + 'static, M: Clone + Debug + Send + 'static, K: Clone + Send + Syn
     /// See [`Contract::kept_needs_sync`](crate::Contract::kept_needs_sync).
     #[track_caller]
     pub fn sync<R: Handled>(&self, done: impl FnOnce(&mut S) -> R + Send + 'static) {
+        self.sync_part(K::clone_from, done);
+    }
+
+    /// Makes `kept` durable at once, and takes no virtual time.
+    #[track_caller]
+    pub fn sync_now(&self) {
+        self.sync_part_now(K::clone_from);
+    }
+
+    /// [`sync`](Self::sync) for a part of `kept`, as if that had a file of its own. `part` copies it:
+    /// `|durable, kept| durable.log = kept.log.clone()`.
+    #[track_caller]
+    pub fn sync_part<R: Handled>(&self, part: fn(&mut K, &K), done: impl FnOnce(&mut S) -> R + Send + 'static) {
         let (node, life, place) = (self.clone(), &self.0.life, Location::caller());
         if life.is_alive() {
-            let copy = self.copy_for_sync();
+            let write = self.write_of(part);
+            lock(&self.0.disk).syncing.push_back(vec![write]);
             let end = move || {
-                node.make_durable(copy);
+                let writes = lock(&node.0.disk).syncing.pop_front();
+                node.make_durable(&writes.unwrap_or_default());
                 located(node.with(done), "sync", place)
             };
             lock(&life.world).begin_sync(life, Box::new(end));
         }
     }
 
-    /// Makes `kept` durable at once, and takes no virtual time.
+    /// The same at once.
     #[track_caller]
-    pub fn sync_now(&self) {
+    pub fn sync_part_now(&self, part: fn(&mut K, &K)) {
         if self.0.life.is_alive() {
-            self.make_durable(self.copy_for_sync());
+            let write = self.write_of(part);
+            lock(&self.0.disk).syncing.iter_mut().for_each(|writes| writes.push(Arc::clone(&write)));
+            self.make_durable(&[write]);
+        }
+    }
+
+    /// As [`Env::buggify`], and false after the node's crash.
+    pub fn buggify(&self, name: &str) -> bool {
+        self.0.life.is_alive() && with_points(|points| points.buggify(name))
+    }
+
+    /// As [`Env::sometimes`].
+    pub fn sometimes(&self, name: &str, condition: bool) {
+        if self.0.life.is_alive() {
+            with_points(|points| points.sometimes(name, condition));
         }
     }
 
     /// Sets the function that returns a little plain data, such as a role and a term. A failure prints each change of it,
     /// and [`Nodes::invariant`] checks it.
     pub fn state<T: Debug + 'static>(&self, read: impl Fn(&S) -> T + Send + Sync + 'static) {
-        *lock(&self.0.state) = Some(Box::new(move |target, is_traced| {
+        *lock(&self.0.state) = Some(Box::new(move |target, with_text| {
             let state = read(target);
-            let text = is_traced.then(|| format!("{state:?}"));
+            let text = with_text.then(|| format!("{state:?}"));
             (Box::new(state), text)
         }));
     }
@@ -320,19 +362,14 @@ impl<S: Send + 'static, M: Clone + Debug + Send + 'static, K: Clone + Send + Syn
     }
 
     #[track_caller]
-    fn copy_for_sync(&self) -> (K, u64) {
+    fn write_of(&self, part: fn(&mut K, &K)) -> DiskWrite<K> {
         let copy = borrowed(self.0.kept.try_read(), "drop the guard of kept_mut before a sync").clone();
         lock(&self.0.life.world).has_syncs = true;
-        let mut disk = lock(&self.0.disk);
-        disk.syncs += 1;
-        (copy, disk.syncs)
+        Arc::new(move |durable| part(durable, &copy))
     }
 
-    fn make_durable(&self, (copy, sync): (K, u64)) {
-        let mut disk = lock(&self.0.disk);
-        if sync > disk.durable_sync {
-            (disk.durable, disk.durable_sync) = (copy, sync);
-        }
+    fn make_durable(&self, writes: &[DiskWrite<K>]) {
+        writes.iter().for_each(|write| write(&mut lock(&self.0.disk).durable));
         lock(&self.0.life.world).note(self.id(), "synced", "");
     }
 
@@ -379,8 +416,7 @@ pub trait Process {
     fn receive(&self, from: usize, message: Box<dyn Payload>) -> Result;
     fn connect(&self, peer: usize) -> Result;
     fn has_state(&self) -> bool;
-    /// Returns the state, and its text if that is traced.
-    fn read_state(&self) -> Option<(Box<dyn Any>, Option<String>)>;
+    fn read_state(&self, with_text: bool) -> Option<(Box<dyn Any>, Option<String>)>;
     /// Copies `kept`, unless the node is dead already. What its code writes from now on is lost.
     fn die(&self);
     /// Drops the target and the handlers. They usually hold the node, which holds them.
@@ -406,9 +442,8 @@ impl<S: Send + 'static, M: Clone + Debug + Send + 'static, K: Clone + Send + Syn
         lock(&self.0.state).is_some()
     }
 
-    fn read_state(&self) -> Option<(Box<dyn Any>, Option<String>)> {
-        let is_traced = lock(&self.0.life.world).notes_to_trace > 0;
-        lock(&self.0.state).as_ref().map(|read| self.with(|target| read(target, is_traced)))
+    fn read_state(&self, with_text: bool) -> Option<(Box<dyn Any>, Option<String>)> {
+        lock(&self.0.state).as_ref().map(|read| self.with(|target| read(target, with_text)))
     }
 
     fn die(&self) {

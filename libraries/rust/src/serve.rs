@@ -6,6 +6,7 @@ use crate::debugging::{flush_marked_output, stop_in_debugger};
 use crate::error::{facts_of, misuse, status_of, Rejected, Result};
 use crate::json::{object, Value};
 use crate::panics::{self, charge, error_on_panic, exit_on_panic, join, unwind_on_panic, Panic};
+use crate::points::{with_points, Points};
 use crate::store::{Opener, Store};
 use crate::{cascade, lock, Test};
 use std::collections::HashMap;
@@ -176,7 +177,10 @@ fn perform(store: &Store, client: &str, key: &str, request: &Value) -> Result<Va
     match request["op"].text() {
         "open" => Ok(Value::Null),
         "close" => Ok(object! {"resume": ""}),
-        "calls" => Ok(object! {"api": answer_calls(store, request)}),
+        "calls" => {
+            with_points(|points| points.apply(&request["points"]));
+            Ok(object! {"api": answer_calls(store, request).merged(with_points(Points::take_rows))})
+        }
         "commit" => charge(cascade::commit(store, client, key, request)),
         "poll" => charge(cascade::poll(store, client, key)),
         "drain" => charge(cascade::final_read(store, key)),

@@ -103,12 +103,15 @@ pub struct Rule {
     /// 0 means no end.
     pub count: i64,
     pub fault: i64,
-    pub has_hit: bool,
+    /// How many it has met.
+    pub messages: usize,
 }
 
 #[derive(Clone, Default)]
 pub struct Link {
     pub rule: Option<Rule>,
+    /// Unless it is empty, messages take these in turn in place of the rule's `ms`.
+    pub delays: Vec<i64>,
     pub connection: u64,
     /// The connection that the sender knows.
     pub known: u64,
@@ -177,6 +180,8 @@ pub struct World {
     sends_to_trace: usize,
     pub notes_to_trace: usize,
     notes: Vec<Value>,
+    fired: Vec<Value>,
+    watched: Vec<Value>,
     hits: Vec<Value>,
     sends: Vec<Value>,
     receipts: Vec<Value>,
@@ -246,6 +251,14 @@ impl World {
         }
     }
 
+    pub fn note_fired(&mut self, node: usize, number: i64) {
+        self.fired.push(self.trace("fired", [node.into(), number.into()]));
+    }
+
+    pub fn note_watched(&mut self, node: usize, fields: Value) {
+        self.watched.push(Value::List(vec![self.tick.into(), self.clock.into(), node.into(), fields]));
+    }
+
     /// Returns a row for a list of the response, and writes it to the journal. If that fails, a failure only shows less.
     pub fn trace<const N: usize>(&self, list: &str, rest: [Value; N]) -> Value {
         let row = Value::from_iter([self.tick.into(), self.clock.into()].into_iter().chain(rest));
@@ -290,11 +303,11 @@ impl World {
     fn use_rule(&mut self, from: usize, to: usize) -> Option<Rule> {
         let link = &mut self.links[from][to];
         let rule = link.rule?;
-        if !rule.has_hit {
+        if rule.messages == 0 {
             self.hits.push(rule.fault.into());
         }
-        link.rule = (rule.count != 1).then_some(Rule { count: rule.count - 1, has_hit: true, ..rule });
-        Some(rule)
+        link.rule = (rule.count != 1).then_some(Rule { count: rule.count - 1, messages: rule.messages + 1, ..rule });
+        Some(Rule { ms: rule.messages.checked_rem(link.delays.len()).map_or(rule.ms, |turn| link.delays[turn]), ..rule })
     }
 
     fn post(&mut self, after_ms: i64, to: usize, message: Message) {
@@ -372,7 +385,7 @@ impl World {
             "hits": mem::take(&mut self.hits), "sends": mem::take(&mut self.sends), "receipts": mem::take(&mut self.receipts),
             "now": Value::from_iter([self.tick, self.clock]), "timers": Value::from_iter([shortest, longest]),
             "depth": self.greatest_depth, "notes": mem::take(&mut self.notes), "syncs": self.has_syncs,
-            "full": self.queue.len() >= STORM_EVENTS,
+            "full": self.queue.len() >= STORM_EVENTS, "fired": mem::take(&mut self.fired), "watched": mem::take(&mut self.watched),
         };
         fields.merged(self.storm.map(|node| object! {"storm": node}).into())
     }

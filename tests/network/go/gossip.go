@@ -23,7 +23,17 @@ type diary struct {
 	counter int
 }
 
-var hasDisk = os.Getenv("GOSSIP_DISK") == "1"
+var hasDisk, isWatched = os.Getenv("GOSSIP_DISK") == "1", os.Getenv("GOSSIP_WATCH") == "1"
+
+type role int
+
+func (r role) String() string { return []string{"Follower", "Leader"}[r] }
+
+type watched struct {
+	Role      role
+	vote      *int
+	lastIndex uint
+}
 
 type notHere struct{}
 
@@ -88,6 +98,12 @@ func startGossip(node *cc.Node[rumour, diary]) (cc.Strings, error) {
 	get := func(string) (string, bool, error) { return strings.Join(kept.log, ","), true, nil }
 	poke := func(id int) error {
 		kept.counter += id + 1
+		node.Sometimes("pokes itself", id == node.ID)
+		if node.Buggify("parts") {
+			node.SyncPart(func(durable, now *diary) { durable.log = now.log }, func() { kept.counter += 100 })
+			node.SyncPartNow(func(durable, now *diary) { durable.counter = now.counter })
+			return nil
+		}
 		node.Sync(func() { kept.counter += 100 })
 		if id == 0 {
 			node.SyncNow()
@@ -98,6 +114,11 @@ func startGossip(node *cc.Node[rumour, diary]) (cc.Strings, error) {
 	if hasDisk {
 		contract.KeptNeedsSync, contract.TakesNode, ways["poke"] = true, []string{"poke"}, cc.Strings{MaintainNode: poke}
 		cc.OfferState(node, func() int { return kept.counter })
+	}
+	if isWatched {
+		cc.OfferState(node, func() watched {
+			return watched{role(kept.counter % 2), []*int{cc.Int(1), nil}[kept.starts%2], uint(len(kept.log))}
+		})
 	}
 	// A session token is the ids of the nodes that the client has been at.
 	connect := func(_, token string) (cc.Strings, error) {
@@ -113,7 +134,7 @@ func startGossip(node *cc.Node[rumour, diary]) (cc.Strings, error) {
 }
 
 func gossip(env *cc.Env) (cc.Strings, error) {
-	if hasDisk {
+	if hasDisk && !isWatched {
 		cc.NetworkInvariant(env, func(_, _ []*int) error { return nil })
 	}
 	return cc.Nodes(env, 3, startGossip)

@@ -253,6 +253,10 @@ ordered_json campaign_members(const CampaignOptions& options, const CampaignResu
                        {"options", s.coverage.decided_by_option},
                        {"after_faults", s.coverage.decided_after_fault}};
   }
+  for (const auto& [name, runs] : s.coverage.runs_at_point)
+    json["points"][name] = {{"reached", runs}, {"true", 0}};
+  for (const auto& [name, runs] : s.coverage.runs_with_true_point)
+    json["points"][name]["true"] = runs;
   if (const LevelsFound found = levels_found(s.coverage); !s.coverage.levels.empty()) {
     json["consistency"] = {{"scope", found.claims_each_key ? "key" : "all"},
                            {"strongest", found.strongest},

@@ -9,6 +9,7 @@
 
 #include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/script_rules.h"
+#include "harness/workload/table/dictionary.h"
 #include "harness/workload/table/network/network_entries.h"
 #include "harness/workload/table/network/network_offer.h"
 
@@ -240,6 +241,10 @@ class NetworkDraws : NetworkEntries {
     add_calls(calls_.size() * draws_.between(2, 4) / 4);
     gap_ = draws_.one_of(is_real_time() ? kRealTimeOutagesMs : kOutagesMs);
     if (!is_real_time() && draws_.one_in(6)) gap_ = std::max(gap_, long_outage_ms());
+    if (!is_real_time() && has_durations(menu_.contract) && draws_.one_in(2)) {
+      gap_ = own_duration_ms(menu_.contract, draws_);
+      has_long_outage_ = true;
+    }
     add_calls(calls_.size() / 2);
     add_change({}, false);
     add_calls(calls_.size());

@@ -3,6 +3,7 @@
 #include <array>
 #include <utility>
 
+#include "harness/workload/table/dictionary.h"
 #include "harness/workload/table/network/network_offer.h"
 
 namespace causalcheck {
@@ -176,6 +177,8 @@ std::uint32_t NetworkEntries::victim() {
 }
 
 std::uint32_t NetworkEntries::wait_of_timers() {
+  if (has_durations(menu_.contract) && draws_.one_in(4))
+    return own_duration_ms(menu_.contract, draws_);
   if (pace_.shortest_timer_ms == 0 && pace_.failover_ms < kCallPatienceMs)
     return draws_.one_of(kWaitsWithoutTimers);
   const std::uint32_t tick = pace_.shortest_timer_ms;

@@ -68,7 +68,8 @@ Datum as_network_offer(const Datum& offer) {
 Attempt<void> validate_network(const TableOffer& offer) {
   const ContractTerms& contract = offer.contract;
   if (!offer.network) {
-    for (const char* const field : {"kept_needs_sync", "tolerates", "takes_node", "removes_node"}) {
+    for (const char* const field :
+         {"kept_needs_sync", "tolerates", "takes_node", "removes_node", "raft"}) {
       if (offer.json["contract"][field].is_null()) continue;
       return Refusal::because(fmt::format(
           "the contract's {} needs nodes on a simulated network (docs/reference/networks.md)",

@@ -39,6 +39,10 @@ class NodeDraws {
     if (can_check_events(given) && draws_.one_in(2))
       add({.target = NetworkChange::Target::kInvariants});
     if (varies_syncs) add_usual_sync_time();
+    const std::optional<NetworkChange> jitter = has_faults ? draw_jitter() : std::nullopt;
+    if (jitter) add(*jitter);
+    const bool keeps_unsynced =
+        menu_.contract.kept_needs_sync && menu_.offer.takes_points && roughness_.one_in(2);
     for (ScriptEntry& entry : std::span(given).first(settle)) {
       Invocation& call = entry.invocation;
       if (menu_.contract.takes_node(call)) {
@@ -49,8 +53,11 @@ class NodeDraws {
       const bool heals =
           entry.kind == ScriptEntry::Kind::kNetwork && entry.change == NetworkChange{};
       if (varies_syncs && entry.writes()) add_slow_disk(std::span(&entry + 1, &given[settle]));
+      if (keeps_unsynced && entry.change.fault == FaultKind::kCrash)
+        entry.change.keeps_unsynced = !roughness_.one_in(3);
       script_.push_back(std::move(entry));
       if (varies_syncs && heals) add_usual_sync_time();
+      if (jitter && heals) add(*jitter);
     }
     if (ends_in_outage) add_outage();
     for (ScriptEntry& entry : std::span(given).subspan(settle)) script_.push_back(std::move(entry));
@@ -60,6 +67,18 @@ class NodeDraws {
  private:
   void add(const NetworkChange& change) {
     script_.push_back({.kind = ScriptEntry::Kind::kNetwork, .change = change});
+  }
+
+  /// A delay of its own for each message on every link.
+  [[nodiscard]] std::optional<NetworkChange> draw_jitter() {
+    const FaultKind kind = allowed_.contains(FaultKind::kReorder) && !roughness_.one_in(3)
+                               ? FaultKind::kReorder
+                               : FaultKind::kDelay;
+    if (!menu_.offer.takes_points || menu_.offer.network->is_real_time || is_sequential_ ||
+        aim_of(seed_) || !allowed_.contains(kind) || !roughness_.one_in(5))
+      return std::nullopt;
+    const std::uint32_t ms = roughness_.one_of<3>({3, 10, 3 + menu_.network.failover_ms / 10});
+    return NetworkChange{.fault = kind, .ms = static_cast<std::int32_t>(ms), .varies = true};
   }
 
   /// An idle time has too many events.
@@ -135,6 +154,7 @@ class NodeDraws {
   const bool is_sequential_;
   const std::uint64_t seed_;
   ShapeDraws draws_{split_mix(seed_) + 31};
+  ShapeDraws roughness_{split_mix(seed_) + 42};
   const std::uint32_t nodes_ = menu_.offer.network->nodes;
   const std::uint32_t spared_ = draws_.below(nodes_);
   const std::uint32_t writes_per_slow_disk_ = draws_.one_of<3>({4, 12, 1000});

@@ -28,6 +28,18 @@ fn has_disk() -> bool {
     std::env::var("GOSSIP_DISK").as_deref() == Ok("1")
 }
 
+fn is_watched() -> bool {
+    std::env::var("GOSSIP_WATCH").as_deref() == Ok("1")
+}
+
+#[derive(Debug)]
+#[allow(dead_code)] // the library reads its Debug text
+struct Watched {
+    role: &'static str,
+    vote: Option<usize>,
+    last_index: usize,
+}
+
 fn save(node: &Node) {
     if has_disk() {
         node.sync_now();
@@ -46,6 +58,12 @@ impl Gossip {
         save(&node);
         if has_disk() {
             node.state(|gossip| gossip.node.kept().counter);
+        }
+        if is_watched() {
+            node.state(|gossip| {
+                let Kept { starts, log, counter } = &*gossip.node.kept();
+                Watched { role: ["Follower", "Leader"][counter % 2], vote: [Some(1), None][starts % 2], last_index: log.len() }
+            });
         }
         let late = node.after(Duration::from_millis(30), |gossip| gossip.send_to_peers(Message::Late));
         node.every(Duration::from_millis(17), Self::tick);
@@ -88,6 +106,12 @@ impl Gossip {
 
     fn poke(&mut self, id: usize) -> Result {
         self.node.kept_mut().counter += id + 1;
+        self.node.sometimes("pokes itself", id == self.node.id());
+        if self.node.buggify("parts") {
+            self.node.sync_part(|durable, now| durable.log.clone_from(&now.log), |gossip| gossip.node.kept_mut().counter += 100);
+            self.node.sync_part_now(|durable, now| durable.counter = now.counter);
+            return Ok(());
+        }
         self.node.sync(|gossip| gossip.node.kept_mut().counter += 100);
         if id == 0 {
             self.node.sync_now();
@@ -139,6 +163,6 @@ fn main() -> Result {
                         .token(|own| Ok(format!("{}{}", own.token, own.node.id()))))
                 }))
         })?;
-        Ok(if has_disk() { nodes.invariant(|_: &[Option<&usize>], _| ()) } else { nodes })
+        Ok(if has_disk() && !is_watched() { nodes.invariant(|_: &[Option<&usize>], _| ()) } else { nodes })
     })
 }
