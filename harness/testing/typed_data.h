@@ -194,7 +194,7 @@ T from_datum(const Datum& datum) {
   } else if constexpr (std::same_as<T, std::chrono::milliseconds>) {
     return T(number_as<std::int64_t>(datum.number()));
   } else if constexpr (std::same_as<T, ByteString>) {
-    return bytes_in(datum);
+    return typed_data::bytes_in(datum);
   } else if constexpr (kIs<T, std::optional>) {
     return datum.is_null() ? T() : T(from_datum<typename T::value_type>(datum));
   } else if constexpr (kIs<T, std::pair>) {

@@ -42,7 +42,6 @@ class Libraft(ExampleTest):
         self.misuse_breaks("model")
 
     def test_the_library_mishandles_a_failed_write(self) -> None:
-        self.use_flags(FIND_ONLY)
         self.assertIn('buggify("write fails") is true', self.sh(self.command, 1, FAILED_WRITES="1", CAUSALCHECK_SEED="1", CAUSALCHECK_RUNS="2000"))
 
     def test_the_library_loses_a_write_without_the_workaround(self) -> None:

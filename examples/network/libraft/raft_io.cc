@@ -59,6 +59,13 @@ raft_entry* allocate_entries(const std::vector<Entry>& entries) {
   return array;
 }
 
+/// Later releases have this member, and leave it to the transport.
+template <class Body>
+Body with_version(Body body, [[maybe_unused]] int version) {
+  if constexpr (requires { body.version; }) body.version = version;
+  return body;
+}
+
 Message encode(const raft_message& message) {
   switch (message.type) {
     case RAFT_IO_APPEND_ENTRIES: {
@@ -69,11 +76,11 @@ Message encode(const raft_message& message) {
       return copy;
     }
     case RAFT_IO_APPEND_ENTRIES_RESULT:
-      return message.append_entries_result;
+      return with_version(message.append_entries_result, 1);
     case RAFT_IO_REQUEST_VOTE:
-      return message.request_vote;
+      return with_version(message.request_vote, 2);
     case RAFT_IO_REQUEST_VOTE_RESULT:
-      return message.request_vote_result;
+      return with_version(message.request_vote_result, 2);
     case RAFT_IO_INSTALL_SNAPSHOT: {
       const raft_install_snapshot& given = message.install_snapshot;
       return InstallSnapshot{given.term,
@@ -81,7 +88,7 @@ Message encode(const raft_message& message) {
                               given.conf_index, text_of(given.data)}};
     }
     default:
-      return message.timeout_now;
+      return with_version(message.timeout_now, 0);
   }
 }
 

@@ -127,6 +127,7 @@ class PatchedIo : public RaftIo {
   }
 
   [[nodiscard]] std::map<raft_id, int> roles_at(raft_index index) const {
+    index = std::min<raft_index>(index, disk().first_index + disk().log.size() - 1);
     for (; index > disk().snapshot.index; --index) {
       const Entry& entry = disk().log.at(index - disk().first_index);
       if (entry.type != RAFT_CHANGE) continue;

@@ -126,7 +126,10 @@ class HistoryReader {
     Attempt<NetworkEvent> event = parse_network_event_line(line);
     if (!event) return event.error();
     std::vector<NetworkEvent>& events = file_.history.network_events;
-    if (!events.empty() && event->at < events.back().at + (events.back().is_note() ? 0 : 1)) {
+    // What happens inside a node stands between the positions of the network, which are even.
+    const bool may_share =
+        !events.empty() && (events.back().is_note() || events.back().at % 2 == 1);
+    if (!events.empty() && event->at < events.back().at + (may_share ? 0 : 1)) {
       return Refusal::because("the events of a network have to be ordered by \"at\"");
     }
     events.push_back(*std::move(event));

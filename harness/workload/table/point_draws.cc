@@ -28,18 +28,21 @@ std::span<ScriptEntry> entries_to_arm(std::uint32_t nodes, CallScript& script) {
 
 void arm_point(const std::string& name, std::uint32_t nodes, ShapeDraws& draws,
                std::span<ScriptEntry> entries) {
-  if (draws.one_in(2)) entries = entries.subspan(draws.below(entries.size()));
-  if (draws.one_in(2)) entries = entries.first(1 + draws.below(entries.size()));
+  if (draws.one_in(3)) entries = entries.subspan(draws.below(entries.size()));
+  if (draws.one_in(3)) entries = entries.first(1 + draws.below(entries.size()));
   const auto count = static_cast<std::uint32_t>(entries.size());
   const std::uint32_t rarity = std::clamp<std::uint32_t>(draws.one_of<6>({1, 2, 4, 8, 24, count}),
                                                          1 + count / kArmedEntriesMax, count);
-  const std::uint32_t skips = draws.one_of<6>({1, 1, 1, 3, 10, 50});
+  const std::uint32_t skips = draws.one_of<4>({1, 3, 10, 50});
   const bool has_one_victim = draws.one_in(3);
   const std::uint32_t victim = draws.below(std::max(nodes, 1U));
   for (ScriptEntry& entry : entries) {
     if ((nodes == 0 && !entry.is(Verb::kInvoke)) || !draws.one_in(rarity)) continue;
-    ArmedPoint point{name, draws.below(skips)};
-    if (nodes > 0) point.node = has_one_victim ? victim : draws.below(nodes);
+    ArmedPoint point{name, draws.one_in(2) ? 0 : draws.below(skips)};
+    if (nodes > 0) {
+      const std::uint32_t home = client_index(entry.client).value_or(0) % nodes;
+      point.node = has_one_victim ? victim : draws.one_in(3) ? home : draws.below(nodes);
+    }
     // Several in a row outlast the store's retries.
     for (std::uint32_t left = draws.one_in(6) ? draws.between(2, 6) : 1; left > 0; --left) {
       entry.points.push_back(point);
@@ -56,7 +59,7 @@ bool arm_points(const std::set<std::string>& names, std::uint32_t nodes, Plan& p
     return false;
   const std::span<ScriptEntry> entries = entries_to_arm(nodes, plan.script);
   const std::uint64_t seed = split_mix(plan.seed) + 41;
-  const std::uint32_t names_per_armed = ShapeDraws(seed).one_of<6>({0, 0, 1, 2, 2, 6});
+  const std::uint32_t names_per_armed = ShapeDraws(seed).one_of<6>({0, 1, 1, 2, 2, 6});
   if (entries.empty() || names_per_armed == 0) return false;
   const std::uint64_t faults_before = size_of(plan.script).faults;
   for (ScriptEntry& entry : entries) entry.points.clear();

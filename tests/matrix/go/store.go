@@ -185,6 +185,12 @@ func open(env *cc.Env) (cc.Strings, error) {
 }
 
 func main() {
+	if os.Args[1] == "points" {
+		if err := cc.Serve(cc.Options{Disposable: true, Concurrent: true}, withPoints); err != nil {
+			log.Fatal(err)
+		}
+		return
+	}
 	host, wrong, rows = os.Args[1], os.Args[2], os.Args[3:]
 	options := cc.Options{Clock: true, Concurrent: host == "concurrent", Folder: host == "folder", Disposable: host != "shared"}
 	if err := cc.Serve(options, open); err != nil {

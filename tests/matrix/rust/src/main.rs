@@ -1,5 +1,6 @@
 //! matrix HOST WRONG ROW...: a correct store with these rows of the matrix, of which WRONG answers wrongly. See matrix_test.py.
 
+mod points;
 mod state;
 
 use causalcheck::{AnyTable, Contract, Env, Param, Result, Shared, Step, Table, Test};
@@ -210,6 +211,7 @@ fn with_plain_row(table: Verbs, row: &str) -> Verbs {
 
 fn main() -> Result {
     let test = match env::args().nth(1).as_deref() {
+        Some("points") => return points::serve(),
         Some("folder") => Test::new().folder(),
         Some("shared") => Test::new(),
         _ => Test::new().disposable(),

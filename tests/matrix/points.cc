@@ -1,0 +1,63 @@
+// The store of points.js, with the macros and with the environment. See points_test.py.
+
+#define CAUSALCHECK_POINTS
+#include "harness/points.h"
+
+#include <cstdlib>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <thread>
+
+#include "adapters/folder/store_test.h"
+
+namespace {
+
+class Rows {
+ public:
+  explicit Rows(std::function<bool()> fails) : fails_(std::move(fails)) {}
+
+  void put(const std::string& key, const std::string& value) {
+    const std::lock_guard lock(mutex_);
+    CAUSALCHECK_SOMETIMES("overwrites", rows_.contains(key));
+    const bool fails = fails_();
+    if (!fails || std::getenv("BUG") != nullptr) rows_[key] = value;
+    if (fails) throw causalcheck::ApiRejected("the disk is full");
+  }
+  std::optional<std::string> get(const std::string& key) {
+    const std::lock_guard lock(mutex_);
+    return rows_.contains(key) ? std::optional(rows_[key]) : std::nullopt;
+  }
+
+ private:
+  const std::function<bool()> fails_;
+  std::mutex mutex_{};
+  std::map<std::string, std::string> rows_{};
+};
+
+causalcheck::Verbs<Rows> verbs_of(std::function<bool()> fails) {
+  return causalcheck::verbs(std::make_shared<Rows>(std::move(fails)))
+      .put(&Rows::put)
+      .get(&Rows::get)
+      .contract("keys", {"plain"})
+      .contract("evicts", false);
+}
+
+bool fails_on_another_thread() {
+  bool fails = false;
+  std::thread([&fails] { fails = CAUSALCHECK_BUGGIFY("write fails"); }).join();
+  return fails;
+}
+
+}  // namespace
+
+CAUSALCHECK_STORE(Points, table, {.disposable = true}) {
+  return verbs_of([&env] { return env.buggify("write fails"); });
+}
+
+CAUSALCHECK_STORE(Points, threads, {.disposable = true}) {
+  return verbs_of(&fails_on_another_thread).thread_safe();
+}

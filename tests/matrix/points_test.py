@@ -1,0 +1,79 @@
+"""`buggify` and `sometimes` work on every host and in every language. The stores are those of points.js."""
+
+import os
+import shutil
+
+from tests.compiled import built
+from tests.program import SOURCE, UNTIMED, ProgramTest
+
+HERE = SOURCE / "tests/matrix"
+NODE = f"node {HERE}/points.js"
+IS_TRUE = 'buggify("write fails") is true'
+
+
+class PointsTest(ProgramTest):
+    def setUp(self):
+        super().setUp()
+        self.needs(shutil.which("node"), "node")
+        self.env |= {"PYTHONPATH": str(SOURCE / "libraries/python"), "PYTHONPYCACHEPREFIX": str(self.folder)}
+
+
+class Hosts(PointsTest):
+    def finds(self, program, flags=""):
+        points = self.result(f"fuzz 'exec:{program}' --seed 1 --runs 20 --jobs 1 {flags}")["points"]
+        for name in "write fails", "overwrites":
+            self.assertTrue(0 < points[name]["true"] <= points[name]["reached"], points)
+        found = self.result(f"fuzz 'exec:BUG=1 {program}' --seed 1 --runs 200 --jobs 1 --confirm-time 0 {UNTIMED} {flags}", 1)
+        plan = self.folder / found["violations"][0]["artifact"] / "shrunk/plan.json"
+        self.assertEqual(plan.read_text().count("write fails"), 1, plan.read_text())
+        self.assertEqual(self.sh(f"causalcheck replay {plan}", 1).count(IS_TRUE), 1)
+
+    def test_node(self):
+        for host, faults in {"table": "none", "connect": "light", "folder": "crash", "simulated": "none", "network": "crash"}.items():
+            with self.subTest(host):
+                self.finds(f"{NODE} {host}", f"--faults {faults} --events 20")
+
+    def test_python(self):
+        for host in "threads", "simulated", "network":
+            with self.subTest(host):
+                self.finds(f"python3 {HERE}/points.py {host}", "--faults none")
+
+    def test_go(self):
+        self.needs(shutil.which("go"), "go")
+        self.finds(f"{built('tests/matrix/go')} points")
+
+    def test_rust(self):
+        self.needs(shutil.which("cargo"), "cargo")
+        self.finds(f"{built('tests/matrix/rust')} points")
+
+    def test_cpp(self):
+        for host in "table", "threads":
+            with self.subTest(host):
+                command = f"CAUSALCHECK_SEED=1 {os.environ['MATRIX_POINTS']} --gtest_filter=Points.{host}"
+                self.assertRegex(self.sh(command, CAUSALCHECK_RUNS="20"), r"points +overwrites: true in \d+ .*\n +write fails: true in")
+                self.assertEqual(self.sh(command, 1, BUG="1", CAUSALCHECK_RUNS="200").count(IS_TRUE), 1)
+
+
+class Gaps(PointsTest):
+    def strict(self, code, flags="", **env):
+        return self.sh(f"causalcheck fuzz 'exec:{NODE} table' --seed 1 --runs 40 --faults none --strict {flags}", code, **env)
+
+    def test_a_condition_that_is_never_true_fails_a_strict_test_until_it_is_declared(self):
+        self.assertRegex(self.strict(2, ROOM="1e9"), r"not tested +point overflows: reached, but never true")
+        self.strict(0, "--untested point-overflows", ROOM="1e9")
+
+    def test_a_listed_name_that_no_run_reaches_is_a_gap(self):
+        self.assertIn("point compacts: listed in the contract, but no run reached it", self.strict(2, LISTED="overwrites,compacts"))
+
+    def test_jobs_and_shards_add_up_to_the_same_counts(self):
+        fuzz = f"fuzz 'exec:{NODE} network' --seed 1 --runs 24 --faults none"
+        alone = self.result(f"{fuzz} --jobs 1 --out alone")["points"]
+        self.assertEqual(self.result(f"{fuzz} --jobs 2 --out both")["points"], alone)
+        for shard in "1/2", "2/2":
+            self.sh(f"causalcheck {fuzz} --shard {shard} --out shards")
+        self.assertEqual(self.result("merge shards")["points"], alone)
+
+    def test_one_seed_arms_the_points_that_it_had_in_its_campaign(self):
+        fuzz = f"fuzz 'exec:BUG=1 {NODE} table' --faults none --jobs 1 --shrink-time 0 --confirm-time 0"
+        seed = self.result(f"{fuzz} --seed 40 --runs 200", 1)["violations"][0]["seed"]
+        self.result(f"{fuzz} --seed {seed} --runs 1", 1)
