@@ -302,7 +302,7 @@ causalcheck_add_library(
     shrink/scripts/guesses.cc shrink/scripts/guesses.h
     shrink/scripts/long_scripts.cc shrink/scripts/long_scripts.h
     shrink/scripts/periods.cc shrink/scripts/periods.h
-    shrink/scripts/phases.cc shrink/scripts/phases.h
+    shrink/scripts/phases.cc shrink/scripts/phases.h shrink/scripts/point_scripts.cc shrink/scripts/point_scripts.h
     shrink/scripts/burst_scripts.cc shrink/scripts/burst_scripts.h
     shrink/scripts/random_schedule.h
     shrink/scripts/network_scripts.cc shrink/scripts/network_scripts.h

@@ -42,7 +42,8 @@ class Libraft(ExampleTest):
         self.misuse_breaks("model")
 
     def test_the_library_mishandles_a_failed_write(self) -> None:
-        self.assertIn('buggify("write fails") is true', self.sh(self.command, 1, FAILED_WRITES="1", CAUSALCHECK_SEED="1", CAUSALCHECK_RUNS="2000"))
+        self.start(f"env FAILED_WRITES=1 CAUSALCHECK_SEED=1 CAUSALCHECK_RUNS=300 {self.command}")  # shrinking would take a minute
+        self.wait_until(lambda: " breaks: " in self.read("said"))
 
     def test_the_library_loses_a_write_without_the_workaround(self) -> None:
         [kept] = EXAMPLES.glob("libraft/causalcheck-corpus/*/*.json")

@@ -8,6 +8,7 @@
 #include "harness/shrink/scripts/guesses.h"
 #include "harness/shrink/scripts/long_scripts.h"
 #include "harness/shrink/scripts/periods.h"
+#include "harness/shrink/scripts/point_scripts.h"
 #include "harness/shrink/scripts/script_edits.h"
 #include "harness/workload/plan/script_rules.h"
 

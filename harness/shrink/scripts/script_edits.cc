@@ -73,35 +73,6 @@ CallScript without_faults(CallScript script, FaultKind kind) {
   });
 }
 
-std::size_t armed_points_in(const CallScript& script) {
-  std::size_t count = 0;
-  for (const ScriptEntry& entry : script) count += entry.points.size();
-  return count;
-}
-
-CallScript without_points(CallScript script, std::size_t first, std::size_t count) {
-  std::size_t number = 0;
-  for (ScriptEntry& entry : script) {
-    for (ArmedPoint& point : std::exchange(entry.points, {})) {
-      if (number < first || number >= first + count) entry.points.push_back(std::move(point));
-      ++number;
-    }
-  }
-  return script;
-}
-
-std::vector<ScriptEntry> with_plainer_points(const ScriptEntry& entry) {
-  std::vector<ScriptEntry> all;
-  for (std::size_t i = 0; i < entry.points.size(); ++i) {
-    all.push_back(without_points({entry}, i, 1).front());
-    const std::uint32_t skip = entry.points[i].skip;
-    for (const std::uint32_t fewer : std::set{0U, skip / 2, skip - 1}) {
-      if (fewer < skip) all.emplace_back(entry).points[i].skip = fewer;
-    }
-  }
-  return all;
-}
-
 CallScript fault_alone(const ScriptEntry& entry) {
   if (entry.faults.size() != 1 || !stands_alone(entry.faults[0].kind)) return {};
   return {{.kind = ScriptEntry::Kind::kFault,

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <functional>
-#include <vector>
 
 #include "harness/workload/plan/call_script.h"
 
@@ -28,12 +27,6 @@ namespace causalcheck {
 
 /// The same calls at the same times, without the faults of `kind`.
 [[nodiscard]] CallScript without_faults(CallScript script, FaultKind kind);
-
-[[nodiscard]] std::size_t armed_points_in(const CallScript& script);
-/// Without `count` of the armed points of the whole script, from number `first` on.
-[[nodiscard]] CallScript without_points(CallScript script, std::size_t first, std::size_t count);
-/// Copies of `entry` that have one point less, or one that skips fewer visits.
-[[nodiscard]] std::vector<ScriptEntry> with_plainer_points(const ScriptEntry& entry);
 
 /// The fault of `entry` as an entry of its own. Empty unless it has just one, which can stand
 /// alone.

@@ -15,6 +15,7 @@
 #include "harness/shrink/scripts/network_scripts.h"
 #include "harness/shrink/scripts/periods.h"
 #include "harness/shrink/scripts/phases.h"
+#include "harness/shrink/scripts/point_scripts.h"
 #include "harness/shrink/scripts/script_edits.h"
 #include "harness/shrink/scripts/simpler_invocations.h"
 #include "harness/shrink/scripts/simpler_names.h"
@@ -70,7 +71,7 @@ class ScriptShrinker {
       if (!trials_.attempt_rare(up_to_failure(whole), 0.5) && !trials_.attempt_rare(whole, 1))
         return false;
     }
-    drop_points();
+    reduce_points(trials_, 0);
     const bool is_table_in_folder = !failed.interrupting_cuts.empty() && is_of_api(script());
     if (is_table_in_folder) {
       drop_kinds_of_fault();
@@ -155,13 +156,13 @@ class ScriptShrinker {
     if (std::exchange(unlimited.network_events_max, 0) != 0)
       trials_.attempt(unlimited, CallScript(script()));
     drop_kinds_of_fault();
-    drop_points();
+    reduce_points(trials_, offer_.network->nodes);
     trials_.stop_at(failed.is_small_enough);
     drop_options();
     for (CallScript before; is_worth_another_pass(before, script()) && !trials_.is_spent();) {
       before = script();
       reduce_network_script(trials_, offer_.network->nodes);
-      drop_points();
+      reduce_points(trials_, offer_.network->nodes);
       if (script().size() > 2 * kSmallScript) find_short_on_network();
       if (script().size() > kReadableScript) continue;
       for (std::size_t place = script().size(); place-- > 0;) {
@@ -186,15 +187,6 @@ class ScriptShrinker {
                                  kReset, kPause, kReorder, kPartition, kLoss, kDelay}) {
       if (faults_in(script()).contains(kind)) trials_.attempt(without_faults(script(), kind));
     }
-  }
-
-  void drop_points() {
-    const auto size = [this] { return trials_.is_spent() ? 0 : armed_points_in(script()); };
-    const auto drop = [this](std::size_t first, std::size_t count) {
-      trials_.attempt(without_points(script(), first, count));
-    };
-    if (size() > 1) drop(0, size());
-    drop_stretches(size, drop);
   }
 
   /// Tries each crash and power loss in place of the call that it interrupts, and then after it.

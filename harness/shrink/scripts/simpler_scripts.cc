@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "harness/shrink/scripts/point_scripts.h"
 #include "harness/shrink/scripts/script_edits.h"
 #include "harness/shrink/scripts/simpler_invocations.h"
 #include "harness/shrink/scripts/simpler_names.h"
