@@ -4,7 +4,9 @@
 #include "harness/points.h"
 
 #include <cstdlib>
+#include <fstream>
 #include <functional>
+#include <iomanip>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -18,7 +20,12 @@ namespace {
 
 class Rows {
  public:
-  explicit Rows(std::function<bool()> fails) : fails_(std::move(fails)) {}
+  /// Without a `file` it is in memory.
+  Rows(std::function<bool()> fails, const std::string& file)
+      : fails_(std::move(fails)), log_(file, std::ios::app) {
+    std::ifstream in(file);
+    for (std::string key; in >> std::quoted(key);) in >> std::quoted(rows_[key]);
+  }
 
   void put(const std::string& key, const std::string& value) {
     const std::lock_guard lock(mutex_);
@@ -26,6 +33,7 @@ class Rows {
     const bool fails = fails_();
     if (!fails || std::getenv("BUG") != nullptr) rows_[key] = value;
     if (fails) throw causalcheck::ApiRejected("the disk is full");
+    log_ << std::quoted(key) << std::quoted(value) << std::flush;
   }
   std::optional<std::string> get(const std::string& key) {
     const std::lock_guard lock(mutex_);
@@ -34,12 +42,13 @@ class Rows {
 
  private:
   const std::function<bool()> fails_;
+  std::ofstream log_;
   std::mutex mutex_{};
   std::map<std::string, std::string> rows_{};
 };
 
-causalcheck::Verbs<Rows> verbs_of(std::function<bool()> fails) {
-  return causalcheck::verbs(std::make_shared<Rows>(std::move(fails)))
+causalcheck::Verbs<Rows> verbs_of(std::function<bool()> fails, const std::string& file = "") {
+  return causalcheck::verbs(std::make_shared<Rows>(std::move(fails), file))
       .put(&Rows::put)
       .get(&Rows::get)
       .contract("keys", {"plain"})
@@ -60,4 +69,8 @@ CAUSALCHECK_STORE(Points, table, {.disposable = true}) {
 
 CAUSALCHECK_STORE(Points, threads, {.disposable = true}) {
   return verbs_of(&fails_on_another_thread).thread_safe();
+}
+
+CAUSALCHECK_STORE(Points, folder, {.folder = true}) {
+  return verbs_of(&fails_on_another_thread, env.folder() + "/log").dictionary("sizes", {512});
 }

@@ -15,7 +15,7 @@ function verbs(points, rows, save = () => {}) {
       if (fails) throw new Rejected('the disk is full');
       save();
     },
-    get: async (key) => rows.get(key),
+    get: async (key) => (process.env.STALE ? 'stale' : rows.get(key)),
     contract: {consistency: 'linearizable', keys: ['plain'], evicts: false, points: process.env.LISTED?.split(',')},
   };
 }

@@ -1,10 +1,11 @@
 """`buggify` and `sometimes` work on every host and in every language. The stores are those of points.js."""
 
+import json
 import os
 import shutil
 
 from tests.compiled import built
-from tests.program import SOURCE, UNTIMED, ProgramTest
+from tests.program import FIND_ONLY, SOURCE, UNTIMED, ProgramTest
 
 HERE = SOURCE / "tests/matrix"
 NODE = f"node {HERE}/points.js"
@@ -47,9 +48,9 @@ class Hosts(PointsTest):
         self.finds(f"{built('tests/matrix/rust')} points")
 
     def test_cpp(self):
-        for host in "table", "threads":
+        for host in "table", "threads", "folder":
             with self.subTest(host):
-                command = f"CAUSALCHECK_SEED=1 {os.environ['MATRIX_POINTS']} --gtest_filter=Points.{host}"
+                command = f"CAUSALCHECK_SEED=1 CAUSALCHECK_FAULTS=none {os.environ['MATRIX_POINTS']} --gtest_filter=Points.{host}"
                 self.assertRegex(self.sh(command, CAUSALCHECK_RUNS="20"), r"points +overwrites: true in \d+ .*\n +write fails: true in")
                 self.assertEqual(self.sh(command, 1, BUG="1", CAUSALCHECK_RUNS="200").count(IS_TRUE), 1)
 
@@ -77,3 +78,26 @@ class Gaps(PointsTest):
         fuzz = f"fuzz 'exec:BUG=1 {NODE} table' --faults none --jobs 1 --shrink-time 0 --confirm-time 0"
         seed = self.result(f"{fuzz} --seed 40 --runs 200", 1)["violations"][0]["seed"]
         self.result(f"{fuzz} --seed {seed} --runs 1", 1)
+
+
+class Boundaries(PointsTest):
+    def fuzz(self, row, code, **env):
+        runs = 1000 if code == 1 else 30
+        return self.sh(f"causalcheck fuzz 'exec:node {HERE}/boundaries.js {row}' --seed 1 --runs {runs} --jobs 1 {FIND_ONLY}", code, **env)
+
+    def test_each_has_a_bug_that_breaks_and_a_control_that_holds(self):
+        for row in "size", "value", "pause", "simulated-pause", "outage", "unsynced":
+            with self.subTest(row):
+                self.fuzz(row, 0)
+                self.fuzz(row, 1, BUG="1")
+
+    def test_a_wrong_dictionary_is_refused(self):
+        self.assertIn('dictionary has "4k" among its sizes, which are whole bytes', self.fuzz("wrong", 4))
+
+    def test_a_run_of_nodes_that_has_had_its_events_goes_on_with_its_ending(self):
+        puts = [{"invoke": "put", "args": ["a", f"v{n}"]} for n in range(100)]
+        script = [*puts, {"invoke": "settle", "args": [], "wait_ms": 10}, {"invoke": "get", "args": ["a"]}]
+        plan = {"format": "causalcheck-plan", "version": 1, "backend": f"exec:{NODE} network", "store": "disposable", "script": script}
+        for limit, last in (0, "v99"), (40, "v[12]."):
+            self.write("plan.json", json.dumps(plan | {"network_events_max": limit}))
+            self.assertRegex(self.sh("causalcheck replay plan.json", 1, STALE="1"), f'-> "stale" +<- expected "{last}"')

@@ -1,5 +1,8 @@
 //! The store of ../../README.md.
 
+#[allow(dead_code)]
+#[path = "../../../../../libraries/rust/src/byte_keys.rs"]
+mod byte_keys;
 #[allow(dead_code, unused_imports, unused_macros)]
 #[path = "../../../../../libraries/rust/src/json.rs"]
 mod json;
