@@ -150,8 +150,9 @@ int main() {
     const auto holds = [](const causalcheck::States<int>&, const causalcheck::States<int>&) {
       return true;
     };
-    causalcheck::ApiTable table = has_disk() && !is_watched() ? causalcheck::nodes<Message>(3, &start, holds)
-                                             : causalcheck::nodes<Message>(3, &start);
+    causalcheck::ApiTable table = has_disk() && !is_watched()
+                                      ? causalcheck::nodes<Message>(3, &start, holds)
+                                      : causalcheck::nodes<Message>(3, &start);
     table.disposable = true;
     return table;
   });
