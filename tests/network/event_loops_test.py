@@ -164,7 +164,9 @@ class Conformance(ProgramTest):
         self.assertEqual([neutral(one) for one in untraced], [neutral(one) | {"sends": [], "receipts": []} for one in expected[:6]])
         runs = [[steps[:60], steps[60:]] for steps in map(with_disks, range(15))]
         self.assert_same(*(self.responses(one, runs, GOSSIP_DISK="1") for one in (self.reference, program)))
-        runs = [[[["watch", 0, ["role", "term", "vote", "last_index"]], *with_disks(seed)]] for seed in range(5)]
+        # Go's bubble also inspects nodes without an event, so each reports its first state at a start.
+        restarts = [step for node in NODES for step in (["crash", node, False], ["start", node])]
+        runs = [[[["watch", 0, ["role", "term", "vote", "last_index"]], *restarts, *with_disks(seed)]] for seed in range(5)]
         expected, got = (self.responses(one, runs, trace=False, GOSSIP_DISK="1", GOSSIP_WATCH="1") for one in (self.reference, program))
         self.assertIn({"role": "Leader", "vote": None, "last_index": 1}, [one[3] for told in expected for one in told["watched"]])
         self.assert_same(expected, got)
