@@ -19,6 +19,7 @@
 #include "harness/report/annotation.h"
 #include "harness/store/call_breakpoint.h"
 #include "harness/store/output_marks.h"
+#include "harness/store/point_channel.h"
 #include "harness/store/table/store_error.h"
 #include "harness/support/files/files.h"
 #include "harness/support/secrets.h"
@@ -120,6 +121,7 @@ ExecApi::ExecApi(ExecChannel& channel, Datum offer)
     : channel_(channel),
       offer_(with_scrubbed_options(offer)),
       guard_(offer.is_null() ? nullptr : std::make_shared<StoreGuard>(TableOffer(offer))),
+      points_(std::make_shared<PointChannel>()),
       offer_of_options_(std::move(offer)) {}
 
 const Datum& ExecApi::api_offer_of_run() const { return guard_ ? guard_->offer_of_run() : offer_; }

@@ -13,7 +13,6 @@
 #include "adapters/hosts/exec/exec_channel.h"
 #include "harness/formats/json/json_writer.h"
 #include "harness/store/offers_api.h"
-#include "harness/store/point_channel.h"
 
 namespace causalcheck {
 
@@ -90,7 +89,7 @@ class ExecApi final : public OffersApi {
   ExecChannel& channel_;
   const Datum offer_;
   std::shared_ptr<StoreGuard> guard_;  // null without an offer
-  std::shared_ptr<PointChannel> points_ = std::make_shared<PointChannel>();
+  std::shared_ptr<PointChannel> points_;
   std::uint64_t armed_in_ = 0;  // guarded by that
   Datum as_sent_{};             // what the last options changed in the offer
   Datum offer_of_options_{};
