@@ -29,7 +29,7 @@ Datum raft_member(const Member& member) {
     return Datum::of_number(static_cast<double>(member));
   } else if constexpr (std::is_convertible_v<Member, std::string_view>) {
     return std::string(std::string_view(member));
-  } else if constexpr (requires { member.has_value() ? *member : *member; }) {
+  } else if constexpr (requires { member.has_value(); }) {
     return member.has_value() ? raft_member(*member) : Datum();
   } else {
     return message_text(member);
