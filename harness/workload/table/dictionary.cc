@@ -27,7 +27,7 @@ bool is_whole(const Datum& word, double least, double most) {
 
 /// What `word` has to be instead, as an element of this list. Empty if it fits.
 std::string misfit_of(const std::string& list, const Datum& word, const ContractTerms& contract) {
-  constexpr double kExactMax = 9e15;
+  constexpr double kExactNumberMax = 9e15;
   if (list == "sizes" || list == "durations") {
     const double most = list == "sizes" ? model::kUsualValueBytesMax : kNetworkWaitMsMax;
     return is_whole(word, 1, most) ? ""
@@ -35,7 +35,7 @@ std::string misfit_of(const std::string& list, const Datum& word, const Contract
                                                  list == "sizes" ? "bytes" : "milliseconds", most);
   }
   if (list == "keys" ? contract.has_number_keys : contract.values == ValueType::kNumber)
-    return is_whole(word, -kExactMax, kExactMax) ? "" : "whole numbers";
+    return is_whole(word, -kExactNumberMax, kExactNumberMax) ? "" : "whole numbers";
   const bool is_json = list == "values" && contract.values == ValueType::kJson;
   return word.is_text() || (is_json && !word.is_null()) ? "" : "texts";
 }
