@@ -90,15 +90,14 @@ void note_excused_errors(const History& history, Coverage& coverage) {
   for (std::size_t i = 0; i < history.api_calls.size(); ++i) {
     const ApiCall& call = history.api_calls[i];
     if (call.reply.status < ApiReply::Status::kRejected) continue;
-    const std::string error =
-        call.invocation.method() + " failed: " + visible(call.reply.result.text());
-    if (model::has_huge_value(call.invocation))
-      return note_gap(coverage.left_out, Gap::kLargeValues, {}, error);
+    const auto note = [&](Gap gap) {
+      note_gap(coverage.left_out, gap, {},
+               call.invocation.method() + " failed: " + visible(call.reply.result.text()));
+    };
+    if (model::has_huge_value(call.invocation)) return note(Gap::kLargeValues);
     if (call.reply.status != ApiReply::Status::kThrew || call.end > first_fault) continue;
-    if (model::has_filled_store(i, history))
-      return note_gap(coverage.left_out, Gap::kLargerStore, {}, error);
-    if (model::is_huge_write(i, history))
-      return note_gap(coverage.left_out, Gap::kLongLists, {}, error);
+    if (model::has_filled_store(i, history)) return note(Gap::kLargerStore);
+    if (model::is_huge_write(i, history)) return note(Gap::kLongLists);
   }
 }
 

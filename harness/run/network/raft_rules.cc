@@ -66,15 +66,17 @@ std::optional<std::pair<NetworkReport::Watched, std::string>> RaftRules::check(
   auto step = steps.begin();
   auto at = report.at.begin();
   auto fired = report.fired.begin();
+  const auto note_points_until = [&](Position tick) {
+    for (; fired != report.fired.end() && fired->at.tick <= tick; ++fired)
+      nodes_[fired->node % nodes_.size()].has_failed_point = true;
+  };
   const auto note_steps_until = [&](Position tick) {
     for (; at != report.at.end() && at->tick <= tick; ++at) {
       while (step->kind == NetworkStep::Kind::kRun) ++step;
-      for (; fired != report.fired.end() && fired->at.tick < at->tick; ++fired)
-        nodes_[fired->node % nodes_.size()].has_failed_point = true;
+      note_points_until(at->tick - 1);
       note_step(*step++, at->ms);
     }
-    for (; fired != report.fired.end() && fired->at.tick <= tick; ++fired)
-      nodes_[fired->node % nodes_.size()].has_failed_point = true;
+    note_points_until(tick);
   };
   for (const NetworkReport::Watched& watched : report.watched) {
     note_steps_until(watched.at.tick);

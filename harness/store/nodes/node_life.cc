@@ -9,6 +9,14 @@
 #include "harness/store/nodes/node_network.h"
 
 namespace causalcheck {
+namespace {
+
+/// It can be called once, and so can each copy that was made before.
+NodeContext::DurableWrite write_of_all(std::any kept) {
+  return [kept = std::move(kept)](std::any& durable) mutable { durable = std::move(kept); };
+}
+
+}  // namespace
 
 void NodeLife::send(int to, std::shared_ptr<const void> message) {
   if (to < 0 || to >= network_.set_->count) {
@@ -36,14 +44,9 @@ void NodeLife::post(std::function<void()> work) {
     network_.schedule_timer(0, std::make_shared<NodeTimer>(NodeTimer{this, std::move(work)}));
 }
 
-void NodeLife::sync(std::function<void()> done) {
-  sync_part([copy = kept_](std::any& durable) mutable { durable = std::move(copy); },
-            std::move(done));
-}
+void NodeLife::sync(std::function<void()> done) { sync_part(write_of_all(kept_), std::move(done)); }
 
-void NodeLife::sync_now() {
-  sync_part_now([copy = kept_](std::any& durable) { durable = copy; });
-}
+void NodeLife::sync_now() { sync_part_now(write_of_all(kept_)); }
 
 void NodeLife::sync_part(DurableWrite write, std::function<void()> done) {
   if (!is_alive) return;
@@ -67,8 +70,8 @@ void NodeLife::sync_part_now(DurableWrite write) {
   if (!is_alive) return;
   network_.told_.has_syncs = true;
   network_.note(node, NetworkEvent::Kind::kSynced);
-  write(network_.nodes_[node].durable);
   for (std::vector<DurableWrite>& writes : syncing_) writes.push_back(write);
+  write(network_.nodes_[node].durable);
 }
 
 bool NodeLife::buggify(std::string_view name) { return is_alive && network_.points_.buggify(name); }

@@ -200,7 +200,7 @@ void CallDraws::add_wait() {
   // A value outlives two such waits only if a write between them has renewed it.
   const double most_of_ttl = std::min<double>(std::ceil(0.7 * menu_.contract.ttl_ms), kLongTtlMs);
   const bool fits_ttl = is_moved && most_of_ttl > 0 && draws_.one_in(2);
-  const bool is_own = is_moved && has_durations(menu_.contract) && draws_.one_in(2);
+  const bool is_own = is_moved && menu_.contract.has_own_durations() && draws_.one_in(2);
   const Datum ms = Datum::of_number(is_own     ? own_duration_ms(menu_.contract, draws_)
                                     : fits_ttl ? most_of_ttl
                                     : is_moved ? draws_.one_of(kWaits)
@@ -269,7 +269,7 @@ void CallDraws::add_redelivery_wait() {
 
 std::uint32_t CallDraws::runs_per_pause() const {
   const bool is_free = menu_.pools.moves_clock || menu_.offer.has_storage_calls;
-  if (is_free && has_durations(menu_.contract)) return 4;
+  if (is_free && menu_.contract.has_own_durations()) return 4;
   return is_synchronous(menu_.offer) ? 256 : 32;
 }
 
@@ -280,7 +280,7 @@ void CallDraws::add_pause() {
   constexpr std::uint32_t kSimulatedWaitsMax = 150;
   const bool is_simulated = menu_.offer.has_storage_calls;
   auto ms = static_cast<std::uint32_t>(draws_.one_of<4>({2, 5, 12, kRealWaitMs}));
-  if (has_durations(menu_.contract) && !draws_.one_in(4)) {
+  if (menu_.contract.has_own_durations() && !draws_.one_in(4)) {
     const std::uint32_t own = own_duration_ms(menu_.contract, draws_);
     if (own <= (is_simulated              ? kSimulatedWaitMs * kSimulatedWaitsMax
                 : menu_.pools.moves_clock ? UINT32_MAX

@@ -25,10 +25,7 @@ void add_dictionary(const ContractTerms& contract, Pools& pools);
 
 /// The bytes of a value that puts the end of its record at or near `size`.
 [[nodiscard]] std::size_t size_near(std::size_t size, ShapeDraws& draws);
-[[nodiscard]] inline bool has_durations(const ContractTerms& contract) {
-  return !contract.dictionary["durations"].items().empty();
-}
-/// One of them, or a neighbour.
+/// One of the dictionary's durations, or a neighbour. It has some.
 [[nodiscard]] std::uint32_t own_duration_ms(const ContractTerms& contract, ShapeDraws& draws);
 
 }  // namespace causalcheck

@@ -241,7 +241,7 @@ class NetworkDraws : NetworkEntries {
     add_calls(calls_.size() * draws_.between(2, 4) / 4);
     gap_ = draws_.one_of(is_real_time() ? kRealTimeOutagesMs : kOutagesMs);
     if (!is_real_time() && draws_.one_in(6)) gap_ = std::max(gap_, long_outage_ms());
-    if (!is_real_time() && has_durations(menu_.contract) && draws_.one_in(2)) {
+    if (!is_real_time() && menu_.contract.has_own_durations() && draws_.one_in(2)) {
       gap_ = own_duration_ms(menu_.contract, draws_);
       has_long_outage_ = true;
     }

@@ -177,7 +177,7 @@ std::uint32_t NetworkEntries::victim() {
 }
 
 std::uint32_t NetworkEntries::wait_of_timers() {
-  if (has_durations(menu_.contract) && draws_.one_in(4))
+  if (menu_.contract.has_own_durations() && draws_.one_in(4))
     return own_duration_ms(menu_.contract, draws_);
   if (pace_.shortest_timer_ms == 0 && pace_.failover_ms < kCallPatienceMs)
     return draws_.one_of(kWaitsWithoutTimers);
