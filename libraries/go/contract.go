@@ -44,7 +44,7 @@ type Contract struct {
 	FailoverMillis  int    `json:"failover_ms,omitempty"`
 	EndlessMessages bool   `json:"endless_messages,omitempty"`
 
-	KeptNeedsSync bool     `json:"kept_needs_sync,omitempty"` // a crash undoes the changes of Kept since the last finished sync
+	KeptNeedsSync bool     `json:"kept_needs_sync,omitempty"` // a crash may undo the changes of Kept since the last finished sync
 	Tolerates     *int     `json:"tolerates,omitempty"`       // so many nodes may stay down or cut off while the others serve
 	TakesNode     []string `json:"takes_node,omitempty"`      // the names of Ways with MaintainNode
 	RemovesNode   []string `json:"removes_node,omitempty"`    // the same, if that node need not serve afterwards

@@ -55,7 +55,7 @@ export interface Contract {
   links?: 'datagram' | 'ordered' | 'at-least-once' | 'reliable' | 'fifo' | 'tcp';
   /** False: `nodes` cannot recover from a crash. */
   restarts?: boolean;
-  /** A crash of one of `nodes` undoes all changes of its `kept` since its last finished sync. */
+  /** A crash of one of `nodes` may undo the changes of its `kept` since its last finished sync. */
   kept_needs_sync?: boolean;
   /** Checks the `state` of each node by the rules of Raft; see docs/reference/networks.md#raft. */
   raft?: boolean;
