@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "harness/formats/json/json_text.h"
+#include "harness/store/owns_cluster.h"
 #include "harness/support/secrets.h"
 #include "harness/workload/plan/long_fault.h"
 
@@ -114,7 +115,7 @@ LongFaultDriver::LongFaultDriver(const Plan& plan, FailsOver& power, std::vector
 
 void LongFaultDriver::conduct() {
   Leader leader = find_leader();
-  while (triggered_ < faults_.size() && !problem_ && !is_interrupted()) {
+  while (triggered_ < faults_.size() && !has_given_up()) {
     phase_ = Phase::kWaiting;
     if (triggered_ > 0 && !is_replay_) trigger();
     while (phase_ == Phase::kWaiting && !stopped_) scheduler_.park("its trigger");
@@ -130,7 +131,7 @@ void LongFaultDriver::conduct() {
 LongFaultDriver::Leader LongFaultDriver::strike(Leader leader) {
   begin_fault(leader);
   const Leader meanwhile = sit_out_fault(leader);
-  if (triggered_ < faults_.size() && faults_[triggered_].overlaps && !problem_) {
+  if (triggered_ < faults_.size() && faults_[triggered_].overlaps && !has_given_up()) {
     ++triggered_;
     ++tally_.overlapping;
     phase_ = Phase::kStriking;
@@ -143,7 +144,9 @@ LongFaultDriver::Leader LongFaultDriver::strike(Leader leader) {
   const Time recovery = std::chrono::milliseconds(faults_[triggered_ - 1].recovery_ms);
   const bool is_hit_again =
       triggered_ < faults_.size() && faults_[triggered_].target == OutageTarget::kSame;
-  const bool goes_by_leader = in_sequence_ && leader && !is_hit_again;
+  // The last fault gets its whole recovery, in which a node may still exit.
+  const bool goes_by_leader =
+      in_sequence_ && leader && !is_hit_again && triggered_ < faults_.size();
   if (!goes_by_leader) sleep_through(recovery);
   if (is_hit_again) return meanwhile;
   const Leader next = leader || in_sequence_ ? find_leader() : std::nullopt;
@@ -182,8 +185,7 @@ LongFaultDriver::Leader LongFaultDriver::sit_out_fault(Leader leader) {
   };
   const bool awaits_election =
       in_sequence_ && leader && is_struck(*leader) && last_nodes_.size() < nodes_.size();
-  while (awaits_election && !problem_ && !is_interrupted() &&
-         runtime_.now() + kLeaderPollInterval < until) {
+  while (awaits_election && !has_given_up() && runtime_.now() + kLeaderPollInterval < until) {
     sleep_through(kLeaderPollInterval);
     const Result<Leader> now = ask_for_leader(call_limit());
     if (now.has_error()) break;
@@ -222,7 +224,7 @@ LongFaultDriver::Leader LongFaultDriver::find_leader() {
   while (true) {
     const Result<Leader> leader = ask_for_leader(std::nullopt);
     if (leader.has_value() && *leader) return *leader;
-    if (problem_ || is_interrupted() || runtime_.now() >= until) return std::nullopt;
+    if (has_given_up() || runtime_.now() >= until) return std::nullopt;
     runtime_.sleep_until(runtime_.now() + kLeaderPollInterval);
   }
 }
@@ -255,7 +257,7 @@ void LongFaultDriver::change_nodes(const Outage& outage, bool begins) {
     return begins ? power_.begin_outage(outage) : power_.end_outage(outage);
   }();
   note_progress();
-  if (done.has_value() || problem_) return;
+  if (done.has_value() || problem_ || has_lost_node_) return;
   problem_ = fmt::format(fmt::runtime(begins ? "{1} of node '{0}' failed: {2}"
                                              : "node '{0}' did not recover from {1}: {2}"),
                          fmt::join(outage.nodes, ","), to_string(outage.kind), done.error().text);
@@ -263,7 +265,7 @@ void LongFaultDriver::change_nodes(const Outage& outage, bool begins) {
 
 // A store may be unavailable for the whole fault, so that time is no stall of the run.
 void LongFaultDriver::sleep_through(Time length) {
-  for (const Time until = runtime_.now() + length; runtime_.now() < until && !is_interrupted();) {
+  for (const Time until = runtime_.now() + length; runtime_.now() < until && !has_given_up();) {
     runtime_.sleep_until(std::min<Time>(until, runtime_.now() + kShortestCallLimit));
     note_progress();
   }
@@ -271,6 +273,8 @@ void LongFaultDriver::sleep_through(Time length) {
 
 void LongFaultDriver::note_progress() {
   if (threads_ != nullptr) threads_->note_progress();
+  const auto* const cluster = dynamic_cast<const OwnsCluster*>(&power_);
+  has_lost_node_ = has_lost_node_ || (cluster != nullptr && cluster->has_lost_node());
 }
 
 // The events that are left are shared among the faults that are left, by their lengths.
@@ -328,8 +332,7 @@ void LongFaultDriver::await(std::uint32_t due_fault, std::uint32_t due_ms, Runti
     if (triggered_ <= due_fault) trigger();
     return (due_ms < kDueAtEffect ? triggered_ : began_at_.size()) > due_fault;
   });
-  if (due_ms < kDueAtEffect || problem_ || is_interrupted() || began_at_.size() <= due_fault)
-    return;
+  if (due_ms < kDueAtEffect || has_given_up() || began_at_.size() <= due_fault) return;
   runtime.sleep_until(began_at_[due_fault] + std::chrono::milliseconds(due_ms - kDueAtEffect));
 }
 

@@ -69,6 +69,9 @@ class LongFaultDriver {
   void abort();
 
   [[nodiscard]] bool is_over() const { return phase_ == Phase::kOver; }
+  /// Whether the rest of the run is of no use: it is interrupted, a fault has failed, or a node has
+  /// exited.
+  [[nodiscard]] bool has_given_up() const { return problem_ || has_lost_node_ || is_interrupted(); }
   /// Whether nodes are being kept down or cut off, or are being brought back.
   [[nodiscard]] bool is_in_effect() const {
     return phase_ == Phase::kStriking || phase_ == Phase::kInEffect;
@@ -106,6 +109,7 @@ class LongFaultDriver {
   [[nodiscard]] Result<Leader> ask_for_leader(std::optional<Time> wait);
   void change_nodes(const Outage& outage, bool begins);
   void sleep_through(Time length);
+  /// Also looks for a node that has exited.
   void note_progress();
   void trigger();
   [[nodiscard]] bool is_interrupted() const { return interrupt_ != nullptr && *interrupt_; }
@@ -129,6 +133,7 @@ class LongFaultDriver {
 
   Phase phase_ = Phase::kLooking;
   bool stopped_ = false;
+  bool has_lost_node_ = false;
   std::size_t triggered_ = 0;     // how many faults have been
   std::vector<Time> began_at_{};  // of those that have taken effect
   std::size_t paced_by_ = 0;      // the fault over which the next events are spread

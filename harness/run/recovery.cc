@@ -108,6 +108,7 @@ SecondOpinion ask_another_adapter(OwnsCluster& cluster, const HealedRun& run) {
 Recovery blame_in_cluster(Backend& backend, OwnsCluster& cluster, const HealedRun& run,
                           const Error& error, RetryPauses& retries) {
   cluster.replace_at_reset();
+  if (cluster.has_lost_node()) return {};  // the backend knows whether it is to blame
   const std::optional<std::string> down = why_backend_is_down(backend);
   SecondOpinion second = ask_another_adapter(cluster, run);
   while (second.served.has_error() && !process_is_interrupted && retries.pause(kShortestProbing)) {

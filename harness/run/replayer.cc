@@ -208,7 +208,9 @@ void Replayer::act(const Act& act) {
   if (held_ != nullptr) simulation_->await_hold();
   if (failure_) return;
   const auto place = static_cast<std::size_t>(act.entry - script_.data());
-  if (is_call && (has_spun_ || (skips_ && skips_(place)))) {
+  const LongFaultDriver* const driver = faults_ == nullptr ? nullptr : faults_->long_fault();
+  const bool is_useless = threads_ != nullptr && driver != nullptr && driver->has_given_up();
+  if (is_call && (has_spun_ || is_useless || (skips_ && skips_(place)))) {
     done(act.begins);
     return done(act.ends);
   }

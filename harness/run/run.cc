@@ -416,8 +416,10 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     recorder_.begin(recorded_, &checker_, holds_, views_);
     begin(plan);
     // The start of a node is code of the store, just as its restart is.
-    const bool have_nodes_exited = ready.has_error() && offer_.network && reporter_ != nullptr &&
-                                   reporter_->adapter_has_exited();
+    const bool have_nodes_exited =
+        ready.has_error() && reporter_ != nullptr &&
+        (cluster_ != nullptr ? cluster_->has_lost_node() && reporter_->failure()
+                             : offer_.network && reporter_->adapter_has_exited());
     if (have_nodes_exited && record_store_failure(plan)) return std::nullopt;
     if (ready.has_error() && !died_at_start()) {
       const char* const what =
@@ -437,7 +439,10 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     const bool has_failed = record_store_failure(plan);
     if (whole_logs_ != nullptr) recorder_.record_listed(whole_logs_->take_listed());
     const bool ended_well = !failed && drain_problem().empty();
-    if (has_failed || record_failed_recovery(plan, ended_well)) failed.reset();
+    // A node may also exit while its cluster is probed.
+    if (has_failed || record_failed_recovery(plan, ended_well) ||
+        (cluster_ != nullptr && record_store_failure(plan)))
+      failed.reset();
     if (failed && !died_at_start()) return RunFailure{Kind::kBackend, std::move(*failed)};
     if (!failed) deaths_at_start_ = 0;
   } catch (const ClientStuck& error) {

@@ -24,6 +24,8 @@ class OwnsCluster {
   [[nodiscard]] virtual Result<std::unique_ptr<Backend>> another_adapter() = 0;
   /// The names by which that program knows the nodes.
   [[nodiscard]] virtual std::vector<std::string> addresses() const = 0;
+  /// Whether a node has ended, and no fault has told it to. From any thread.
+  [[nodiscard]] virtual bool has_lost_node() const = 0;
   /// Makes the next `reset` start new servers and a new adapter program.
   virtual void replace_at_reset() = 0;
   /// The run of the next `reset` has long faults of these kinds. A replay gets a new cluster if

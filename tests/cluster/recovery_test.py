@@ -35,6 +35,25 @@ class Recovery(ClusterTest):
                     self.assertEqual(result.get("verdict"), verdict, result)
                     self.assertIn(text, json.dumps(result))
 
+    def test_a_node_that_exits_after_it_has_opened_its_port(self) -> None:
+        self.plan(self.toy(nodes=2))
+        replay = "causalcheck replay plan.json --env TOY=exits-later --times"
+        self.assertIn("ended with exit code 3", self.sh(f"{replay} 1", 1, CODE="3"))
+        self.sh(f"{replay} 2", 2, CODE="137")  # as a shell reports SIGKILL
+        # A server also exits with 0 when its user stops it.
+        self.sh(f"{replay} 1", 2, CODE="0")
+        self.assertIn("ended with exit code 0", self.sh(f"{replay} 2", 1, CODE="0"))
+
+    def test_a_node_that_no_fault_has_hit_may_not_exit_either(self) -> None:
+        first = "mkdir {data}/once || touch restarted; " + TOY["start"]
+        second = TOY["start"] + " & until [ -e restarted ]; do sleep 0.02; done; echo 'lost its peer'; touch gone; exit 3"
+        adapter = TOY["adapter"].replace("toy_adapter.py", "-c 'import patient, toy_adapter'")
+        self.write("patient.py", "import os, sys, time\ndef wait(event, _):\n    while event == 'socket.connect' and os.path.exists('restarted') "
+                                 "and not os.path.exists('gone'):\n        time.sleep(0.02)\nsys.addaudithook(wait)")
+        self.plan(self.toy(nodes=2, start=[first, second], adapter=adapter))
+        said = self.sh("causalcheck replay plan.json --times 1", 1)
+        self.assertIn("node n2 went down after a fault, and ended with exit code 3: lost its peer", said)
+
     def test_ctrl_c_ends_the_wait_for_a_node_and_blames_nobody(self) -> None:
         start = "if [ -e {data}/ran ]; then touch waits; exec sleep 3000; fi; touch {data}/ran; " + TOY["start"]
         fuzz = self.start(f"causalcheck fuzz {self.toy(nodes=1, start=start, start_timeout='10m')} --faults crash --seed 1 --runs 9 {QUICK}")

@@ -46,6 +46,8 @@ def append(key: str, value: str) -> None:
 class Handler(socketserver.StreamRequestHandler):
     def handle(self) -> None:
         key, *value = json.loads(self.rfile.readline())
+        if after_restart == "exits-later":
+            os._exit(int(os.environ["CODE"]))
         is_loading = after_restart == "loads" and time.monotonic() < started + 0.5
         if is_loading or after_restart == "refuses" or (after_restart == "read-only" and value):
             return

@@ -24,9 +24,11 @@ constexpr Time kWriteBehindWait = std::chrono::seconds(2);
 }  // namespace
 
 Result<void> ClusterBackend::start(bool watched) {
+  has_seen_clean_exit_ =
+      has_seen_clean_exit_ || (has_lost_node() && !has_ended_from_outside() && !has_told_failure_);
   program_.reset();
   nodes_.reset();
-  is_spent_ = is_upgraded_ = may_be_damaged_ = false;
+  has_had_fault_ = is_spent_ = is_upgraded_ = may_be_damaged_ = false;
   const std::uint64_t earlier_probe = served_probe_;
   Result<std::unique_ptr<ClusterNodes>> started = ClusterNodes::start(file_, watched);
   if (started.has_error()) return started.error();
@@ -71,7 +73,7 @@ void ClusterBackend::take_declaration() {
   declares_scope_ = program_->declares_scope();
   near_misses_ = program_->near_misses();
   gaps_ = program_->gaps();
-  why_no_cuts_ = nodes_->network().why_no_cuts();
+  why_no_cuts_ = nodes_->why_no_cuts();
   const auto add_limit = [this](const std::string& text) {
     declared_.limit.append(declared_.limit.empty() ? "" : "; ").append(text);
   };
@@ -183,9 +185,12 @@ void ClusterBackend::expect_faults(FaultSet kinds, bool is_replay) {
   may_be_damaged_ = may_be_damaged_ || !(expected_ & kOfDisks).empty();
   is_spent_ = is_spent_ || (is_replay && may_be_damaged_);
   expected_ = kinds;
+  has_had_fault_ = has_had_fault_ && !is_replay;
 }
 
 Result<void> ClusterBackend::reset(const RunInfo& run) {
+  if (const auto late = has_told_failure_ ? std::nullopt : exit_after_fault())
+    return Error(ErrorCode::kUnavailable, late->text);
   {
     const std::lock_guard lock(mutex_);
     is_spent_ = is_spent_ || failure_ || (nodes_ != nullptr && nodes_->sanitizer_report());
@@ -197,13 +202,15 @@ Result<void> ClusterBackend::reset(const RunInfo& run) {
   file_system_ = run.power_loss.value_or(file_system_);
   const bool is_watched = nodes_ != nullptr && nodes_->is_watched();
   const bool needs_watch = run.power_loss || expected_.contains(FaultKind::kIoError);
+  Result<void> ready;
   if (nodes_ == nullptr || is_spent_ || is_upgraded_ || nodes_->died() ||
       (needs_watch && !is_watched)) {
-    if (Result<void> started = start(is_watched || needs_watch); started.has_error())
-      return started;
+    ready = start(is_watched || needs_watch);
   } else if (was_disturbed) {
-    if (Result<void> served = await_service(); served.has_error()) return served;
+    ready = await_service();
   }
+  has_told_failure_ = false;
+  if (ready.has_error()) return ready;
   for (std::size_t i = 0; i < file_.nodes; ++i) nodes_->data(i).forget_interruption();
   return program_->reset(run);
 }
@@ -267,10 +274,8 @@ bool ClusterBackend::adapter_has_exited() const {
 
 bool ClusterBackend::has_ended_from_outside() const {
   if (nodes_ == nullptr) return false;
-  for (std::size_t i = 0; i < nodes_->places().size(); ++i) {
-    if (nodes_->server(i).has_ended_from_outside()) return true;
-  }
-  return program_->has_ended_from_outside();
+  return std::ranges::count(nodes_->exits(), NodeExit::Cause::kOutside, &NodeExit::cause) > 0 ||
+         program_->has_ended_from_outside();
 }
 
 std::optional<std::string> ClusterBackend::went_down() const {
@@ -292,7 +297,9 @@ std::optional<StoreFailure> ClusterBackend::failure() const {
           failure_ || nodes_ == nullptr ? std::nullopt : nodes_->sanitizer_report()) {
     return StoreFailure{StoreFailure::Kind::kCrash, kSanitizerMark + *report};
   }
-  return failure_ || program_ == nullptr ? failure_ : program_->failure();
+  std::optional<StoreFailure> of_node = failure_ ? failure_ : exit_after_fault();
+  if (of_node) has_told_failure_ = true;
+  return of_node || program_ == nullptr ? of_node : program_->failure();
 }
 
 std::optional<std::string> ClusterBackend::blind_spot() const {

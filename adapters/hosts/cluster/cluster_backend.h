@@ -51,6 +51,7 @@ class ClusterBackend final : public Backend,
   [[nodiscard]] Gaps gaps() const override { return gaps_; }
   /// After a fault it first waits as `start` does. A cluster that has failed is replaced,
   /// and so is one that is not watched when a run first needs that, or that has been upgraded.
+  /// Errors: also if a node has exited since the faults of the last run; `failure` then tells.
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
   [[nodiscard]] Result<std::unique_ptr<Session>> open(const ClientInfo& client, Runtime& runtime,
                                                       const ResumeToken* resume) override;
@@ -85,6 +86,7 @@ class ClusterBackend final : public Backend,
   [[nodiscard]] Time recovery_limit() const override;
   [[nodiscard]] Result<std::unique_ptr<Backend>> another_adapter() override;
   [[nodiscard]] std::vector<std::string> addresses() const override;
+  [[nodiscard]] bool has_lost_node() const override { return nodes_ != nullptr && nodes_->died(); }
   void replace_at_reset() override { is_spent_ = true; }
   void expect_faults(FaultSet kinds, bool is_replay) override;
   [[nodiscard]] bool allows_copies() const override {
@@ -131,6 +133,7 @@ class ClusterBackend final : public Backend,
   [[nodiscard]] Result<void> bring_back_empty(const Outage& outage);
   [[nodiscard]] Result<void> upgrade_in_turn(const Outage& outage);
   [[nodiscard]] Result<void> await_replicas();
+  [[nodiscard]] std::optional<StoreFailure> exit_after_fault() const;
   [[nodiscard]] std::string name_of(const std::string& node) const;
   [[nodiscard]] Outage of_one(FaultKind kind, std::string_view node) const;
   [[nodiscard]] std::size_t index_of(std::string_view node) const;
@@ -159,6 +162,9 @@ class ClusterBackend final : public Backend,
   std::uint32_t slow_leader_answers_ = 0;    // in a row
   std::atomic<bool> has_lost_power_{false};  // since the last reset
   std::atomic<bool> disturbed_{false};       // by a fault, since the last reset
+  std::atomic<bool> has_had_fault_{false};   // since its start, or that of the replay
+  bool has_seen_clean_exit_ = false;         // of a node of an earlier cluster, after a fault
+  mutable std::atomic<bool> has_told_failure_{false};  // since the last reset
   mutable std::mutex mutex_{};
   std::optional<StoreFailure> failure_{};  // guarded by `mutex_`
   std::atomic<bool> has_failed_file_calls_{false};

@@ -15,6 +15,7 @@
 #include "adapters/hosts/cluster/run_to_exit.h"
 #include "adapters/hosts/exec/crash_text.h"
 #include "adapters/support/servers/programs.h"
+#include "harness/formats/json/json_text.h"
 #include "harness/run/interrupted.h"
 #include "harness/support/files/file_descriptor.h"
 #include "harness/support/secrets.h"
@@ -54,6 +55,19 @@ bool file_holds_text(const std::filesystem::path& file, std::string_view text) {
   std::ifstream(file, std::ios::binary)
       .read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
   return bytes.find(text) != std::string::npos;
+}
+
+/// The last line of the log, or the panic of a Go program, which stands above its stack trace.
+std::string reason_of_exit(const Server& server) {
+  constexpr std::size_t kPanicBytesMax = 200;
+  const std::string said = server.last_words();
+  std::string last = said.substr(said.rfind('\n') + 1);
+  if (last.find(".go:") == std::string::npos) return last;
+  std::ifstream log(server.log());
+  for (std::string line; std::getline(log, line);) {
+    if (line.starts_with("panic: ")) last = shown(scrub_secrets(line), kPanicBytesMax);
+  }
+  return last;
 }
 
 }  // namespace
@@ -211,11 +225,56 @@ Result<void> ClusterNodes::run_until_done(const std::string& member, const std::
   }
 }
 
+bool ClusterNodes::has_exited(std::size_t node) const {
+  return !server(node).is_taken_down() && !server(node).alive() && !data_[node]->has_failed_call();
+}
+
+std::vector<NodeExit> ClusterNodes::exits() const {
+  using enum NodeExit::Cause;
+  const std::lock_guard lock(mutex_);
+  std::vector<NodeExit> all;
+  for (std::size_t node = 0; node < set_.servers.size(); ++node) {
+    if (!has_exited(node)) continue;
+    const Server& one = server(node);
+    all.push_back({node,
+                   one.has_ended_from_outside() ? kOutside
+                   : one.has_succeeded()        ? kUnclear
+                                                : kOwn,
+                   fmt::format("{}: {}", one.state(), reason_of_exit(one))});
+  }
+  return all;
+}
+
+std::optional<std::string> ClusterNodes::died() const {
+  const std::vector<NodeExit> all = exits();
+  if (all.empty()) return std::nullopt;
+  const Server& first = server(all.front().node);
+  return fmt::format("{} {}; the end of its log:\n{}", first.command().name, first.state(),
+                     first.last_words());
+}
+
+void ClusterNodes::kill(std::size_t node) {
+  const std::lock_guard lock(mutex_);
+  if (!has_exited(node)) server(node).take_down();
+}
+
+void ClusterNodes::allow_exit(std::size_t node) {
+  const std::lock_guard lock(mutex_);
+  if (!has_exited(node)) server(node).allow_exit();
+}
+
+bool ClusterNodes::is_killed(std::size_t node) const {
+  return server(node).is_taken_down() && !server(node).alive();
+}
+
 Result<void> ClusterNodes::restart(const std::vector<std::size_t>& nodes) {
-  for (const std::size_t node : nodes) {
+  std::vector<std::size_t> killed = nodes;
+  std::erase_if(killed, [this](std::size_t node) { return !is_killed(node); });
+  for (const std::size_t node : killed) {
+    const std::lock_guard lock(mutex_);
     if (Result<void> up = server(node).start_again([] { return true; }, {}); !up) return up;
   }
-  for (const std::size_t node : nodes) {
+  for (const std::size_t node : killed) {
     if (Result<void> up = await_port(node); up.has_error()) return up;
   }
   return {};

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,8 +17,22 @@
 
 namespace causalcheck {
 
+/// The end of a node that we have not caused.
+struct NodeExit {
+  enum class Cause : std::uint8_t {
+    kOwn,
+    kOutside,  // a user, a limit or a full disk
+    kUnclear,  // exit code 0, with which a server also responds to SIGTERM
+  };
+  std::size_t node = 0;
+  Cause cause = Cause::kOwn;
+  std::string text{};  // "ended with exit code 1: the folder is locked"
+};
+
 /// The running nodes of a cluster file, with their folders and their network. They go with this
 /// object, and with this process. Different nodes may be handled from different threads.
+///
+/// This is all that the backend knows of processes and namespaces.
 class ClusterNodes {
  public:
   /// Runs `setup` and `start` on each node, waits for the ports, and runs `init`. `file` outlives
@@ -36,18 +51,38 @@ class ClusterNodes {
   [[nodiscard]] std::string address(std::size_t node) const;
   /// The shell command that runs the adapter program where it reaches the nodes.
   [[nodiscard]] std::string adapter_command() const;
-  [[nodiscard]] ClusterNetwork& network() { return *network_; }
   [[nodiscard]] bool is_watched() const { return watched_; }
   [[nodiscard]] WatchedFolder& data(std::size_t node) { return *data_[node]; }
-  [[nodiscard]] Server& server(std::size_t node) { return *set_.servers[node]; }
   /// What is in each node's data directory now.
   [[nodiscard]] std::vector<FolderImage> images() const;
   /// The name of a file that holds `text` and lies beside the data directories, as "n1.db" does.
   /// What the nodes print does not count.
   [[nodiscard]] std::optional<std::string> find_beside_data(std::string_view text) const;
-  /// Starts `nodes` again, all before any is waited for: one may need the others to open its port.
-  /// Errors: as of `start`.
+
+  /// SIGSTOP and SIGCONT. Errors: it does not run.
+  [[nodiscard]] Result<void> pause(std::size_t node) { return server(node).pause(); }
+  [[nodiscard]] Result<void> resume(std::size_t node) { return server(node).resume(); }
+  /// SIGKILL. A node that has exited is left so, and stays among the `exits`.
+  void kill(std::size_t node);
+  /// Until its restart, the end of `node` is none of the `exits`.
+  void allow_exit(std::size_t node);
+  [[nodiscard]] bool is_killed(std::size_t node) const;
+  /// Starts those of `nodes` again that were killed, all before any is waited for: one may need the
+  /// others to open its port. Errors: as of `start`.
   [[nodiscard]] Result<void> restart(const std::vector<std::size_t>& nodes);
+  /// As in ClusterNetwork.
+  [[nodiscard]] const std::string& why_no_cuts() const { return network_->why_no_cuts(); }
+  [[nodiscard]] Result<void> cut(const std::vector<ClusterNetwork::Link>& links) {
+    return network_->cut(links);
+  }
+  [[nodiscard]] Result<void> heal(const std::vector<ClusterNetwork::Link>& links) {
+    return network_->heal(links);
+  }
+  /// A node may stop once one of its file calls has failed, so that is none of them.
+  [[nodiscard]] std::vector<NodeExit> exits() const;
+  /// The first of them, with the end of its log.
+  [[nodiscard]] std::optional<std::string> died() const;
+
   /// Empties the data directory of `node`, which is down, and runs `setup` there.
   [[nodiscard]] Result<void> empty_disk(std::size_t node);
   /// Runs the command `line` on `node` until it succeeds. `member` is its name in the file.
@@ -55,7 +90,6 @@ class ClusterNodes {
                                             std::optional<std::size_t> node);
   /// Makes `node` run the `upgrade` command from its next start on.
   [[nodiscard]] Result<void> use_new_version(std::size_t node);
-  [[nodiscard]] std::optional<std::string> died() const { return set_.died(); }
   /// The first report of a sanitizer in the log of a node. From one thread at a time.
   [[nodiscard]] std::optional<std::string> sanitizer_report();
   /// Those of the nodes, and one with the cluster file and the server's version.
@@ -65,6 +99,8 @@ class ClusterNodes {
   ClusterNodes(const ClusterFile& file, bool watched, ServerFolder folder, PlainPath plain)
       : file_(file), watched_(watched), set_{std::move(folder)}, plain_(std::move(plain)) {}
 
+  [[nodiscard]] Server& server(std::size_t node) const { return *set_.servers[node]; }
+  [[nodiscard]] bool has_exited(std::size_t node) const;
   [[nodiscard]] Result<void> launch(std::size_t node);
   [[nodiscard]] Result<void> await_port(std::size_t node);
   [[nodiscard]] Result<void> set_up(std::size_t node);
@@ -83,6 +119,7 @@ class ClusterNodes {
   std::unique_ptr<ClusterNetwork> network_{};
   std::vector<NodePlace> places_{};
   std::vector<std::int64_t> clean_bytes_{};  // of each log: so many have no report
+  mutable std::mutex mutex_{};               // so that no end which we cause is taken for an exit
 };
 
 }  // namespace causalcheck

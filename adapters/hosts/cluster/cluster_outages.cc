@@ -3,36 +3,17 @@
 
 #include <algorithm>
 #include <chrono>
-#include <fstream>
 #include <utility>
 
 #include "adapters/hosts/cluster/cluster_backend.h"
 #include "adapters/hosts/disk/power_cut.h"
 #include "harness/faults/disk_faults.h"
-#include "harness/formats/json/json_text.h"
 #include "harness/run/interrupted.h"
 #include "harness/run/recovery.h"
 #include "harness/run/retries.h"
 #include "harness/run/schedule/steady_runtime.h"
-#include "harness/support/secrets.h"
 
 namespace causalcheck {
-namespace {
-
-/// The last line of the log, or the panic of a Go program, which stands above its stack trace.
-std::string reason_of_exit(const Server& server) {
-  constexpr std::size_t kPanicBytesMax = 200;
-  const std::string said = server.last_words();
-  std::string last = said.substr(said.rfind('\n') + 1);
-  if (last.find(".go:") == std::string::npos) return last;
-  std::ifstream log(server.log());
-  for (std::string line; std::getline(log, line);) {
-    if (line.starts_with("panic: ")) last = shown(scrub_secrets(line), kPanicBytesMax);
-  }
-  return last;
-}
-
-}  // namespace
 
 Outage ClusterBackend::of_one(FaultKind kind, std::string_view node) const {
   Outage outage{kind, {std::string(node)}};
@@ -96,8 +77,8 @@ std::string ClusterBackend::last_losses() const {
 }
 
 Result<void> ClusterBackend::begin_outage(const Outage& outage) {
-  disturbed_ = true;
-  if (outage.kind == FaultKind::kPartition) return nodes_->network().cut(links_of(outage));
+  disturbed_ = has_had_fault_ = true;
+  if (outage.kind == FaultKind::kPartition) return nodes_->cut(links_of(outage));
   if (outage.kind == FaultKind::kIoError) return fail_file_calls(outage);
   if (outage.kind == FaultKind::kUpgrade) return upgrade_in_turn(outage);
   if (outage.kind == FaultKind::kDiskLoss || outage.kind == FaultKind::kMembership)
@@ -108,22 +89,22 @@ Result<void> ClusterBackend::begin_outage(const Outage& outage) {
     constexpr std::chrono::milliseconds kWriteWait{100};
     const bool is_held = outage.kind == FaultKind::kPowerLoss &&
                          nodes_->data(index_of(node)).hold_synchronous_write(kWriteWait);
-    return is_held ? Result<void>() : nodes_->server(index_of(node)).pause();
+    return is_held ? Result<void>() : nodes_->pause(index_of(node));
   });
   if (outage.kind == FaultKind::kPause) return paused;
-  for (const std::string& node : outage.nodes) nodes_->server(index_of(node)).take_down();
+  for (const std::string& node : outage.nodes) nodes_->kill(index_of(node));
   return paused.has_value() && outage.kind == FaultKind::kPowerLoss ? cut_power(outage) : paused;
 }
 
 Result<void> ClusterBackend::end_outage(const Outage& outage) {
-  if (outage.kind == FaultKind::kPartition) return nodes_->network().heal(links_of(outage));
+  if (outage.kind == FaultKind::kPartition) return nodes_->heal(links_of(outage));
   if (outage.kind == FaultKind::kIoError) return heal_disks(outage);
   if (outage.kind == FaultKind::kUpgrade) return {};
   if (outage.kind == FaultKind::kDiskLoss || outage.kind == FaultKind::kMembership)
     return bring_back_empty(outage);
   if (outage.kind != FaultKind::kPause) return restart(outage);
-  return for_each_node(
-      outage, [this](const std::string& node) { return nodes_->server(index_of(node)).resume(); });
+  return for_each_node(outage,
+                       [this](const std::string& node) { return nodes_->resume(index_of(node)); });
 }
 
 Result<void> ClusterBackend::fail_file_calls(const Outage& outage) {
@@ -131,10 +112,7 @@ Result<void> ClusterBackend::fail_file_calls(const Outage& outage) {
   // A node's reads are not watched, and it may open no file for a long time.
   if (error.first >= IoError::Calls::kNames) error.first = IoError::Calls::kSyncs;
   error.limit = std::chrono::ceil<std::chrono::milliseconds>(2 * traits_.failover);
-  for (const std::string& node : outage.nodes) {
-    nodes_->server(index_of(node)).allow_exit();
-    nodes_->data(index_of(node)).fail_calls(error);
-  }
+  for (const std::string& node : outage.nodes) nodes_->data(index_of(node)).fail_calls(error);
   return {};
 }
 
@@ -145,7 +123,7 @@ Result<void> ClusterBackend::heal_disks(const Outage& outage) {
   const Result<void> kept = for_each_node(outage, [&](const std::string& node) {
     WatchedFolder& data = nodes_->data(index_of(node));
     data.end_errors();
-    nodes_->server(index_of(node)).take_down();
+    nodes_->kill(index_of(node));
     const std::string calls = data.take_failed_calls();
     if (!calls.empty()) has_failed_file_calls_ = true;
     failed += fmt::format("{}{}: {}, and it was restarted", failed.empty() ? "" : "; ", node,
@@ -164,17 +142,17 @@ Result<void> ClusterBackend::remove_node(const Outage& outage) {
   const std::size_t node = index_of(outage.nodes.front());
   Result<void> done = await_replicas();
   if (done.has_error()) return done;
-  nodes_->server(node).allow_exit();
+  nodes_->allow_exit(node);
   if (outage.kind == FaultKind::kMembership)
     done = nodes_->run_until_done("leave", file_.leave, node);
-  nodes_->server(node).take_down();
+  nodes_->kill(node);
   return done.has_error() ? done : nodes_->empty_disk(node);
 }
 
 Result<void> ClusterBackend::bring_back_empty(const Outage& outage) {
   const std::size_t node = index_of(outage.nodes.front());
   const bool was_spent = std::exchange(is_spent_, true);  // unless all goes well
-  if (nodes_->server(node).alive() || !nodes_->server(node).is_taken_down()) return {};
+  if (!nodes_->is_killed(node)) return {};
   Result<void> done;
   if (outage.kind == FaultKind::kMembership)
     done = nodes_->run_until_done("join", file_.join, node);
@@ -191,7 +169,7 @@ Result<void> ClusterBackend::upgrade_in_turn(const Outage& outage) {
     Result<void> done = await_replicas();
     if (done.has_value()) done = nodes_->use_new_version(index_of(node));
     if (done.has_error()) return done;
-    nodes_->server(index_of(node)).take_down();
+    nodes_->kill(index_of(node));
     if (done = restart(of_one(FaultKind::kCrash, node)); done.has_error()) return done;
   }
   return {};
@@ -235,23 +213,34 @@ Result<void> ClusterBackend::await_replicas() {
   return served;
 }
 
+// Nobody stops a node by hand twice in one campaign, so the second clean exit is its own.
+std::optional<StoreFailure> ClusterBackend::exit_after_fault() const {
+  if (nodes_ == nullptr || !has_had_fault_ || has_ended_from_outside()) return std::nullopt;
+  for (const NodeExit& exit : nodes_->exits()) {
+    if (exit.cause == NodeExit::Cause::kUnclear && !has_seen_clean_exit_) continue;
+    return StoreFailure{StoreFailure::Kind::kRecovery,
+                        fmt::format("node {} went down after a fault, and {}",
+                                    nodes_->places()[exit.node].name, exit.text)};
+  }
+  return std::nullopt;
+}
+
 // A server is to blame if it exits on its own data, or needs longer than the file allows.
 Result<void> ClusterBackend::restart(const Outage& outage) {
   std::vector<std::size_t> indices;
   for (const std::string& node : outage.nodes) indices.push_back(index_of(node));
   Result<void> up = nodes_->restart(indices);
   if (up.has_value() || has_ended_from_outside()) return up;
-  for (const std::string& node : outage.nodes) {
-    const Server& server = nodes_->server(index_of(node));
-    const std::lock_guard lock(mutex_);
-    if (server.alive() || server.is_taken_down() || failure_) continue;
-    failure_ = {StoreFailure::Kind::kRecovery,
-                fmt::format("node {} did not start again, and {}: {}", node, server.state(),
-                            reason_of_exit(server))};
-  }
+  const std::vector<NodeExit> exits = nodes_->exits();
   const std::string& why = up.error().text;
   const std::lock_guard lock(mutex_);
-  if (!failure_) {
+  for (const NodeExit& exit : exits) {
+    if (failure_ || std::ranges::count(indices, exit.node) == 0) continue;
+    failure_ = {StoreFailure::Kind::kRecovery,
+                fmt::format("node {} did not start again, and {}", nodes_->places()[exit.node].name,
+                            exit.text)};
+  }
+  if (!failure_ && exits.empty()) {
     failure_ = {StoreFailure::Kind::kRecovery,
                 "a node did not start again: " + why.substr(0, why.find(';'))};
   }
