@@ -21,7 +21,11 @@ std::vector<std::string> faults_left_in(const History& history) {
   std::set<std::string> kinds;
   for (const FaultWindow& fault : history.faults) {
     const std::optional<FaultKind> kind = parse_fault_kind(fault.kind);
-    if (!kind && fault.kind != model::kBuggifyFault) continue;
+    // Its text is `buggify("name")`, and then where it was true.
+    if (fault.kind == model::kBuggifyFault)
+      kinds.insert(fault.detail.substr(0, fault.detail.rfind(')') + 1));
+    // A slow disk only makes a bug more likely.
+    if (!kind || kind == FaultKind::kSlowDisk) continue;
     // A write that is not atomic is another bug than one that is not durable.
     const auto is_interrupted = [&fault](const ApiCall& call) {
       return call.reply.is_unknown() && call.start < fault.end && call.end > fault.start;
