@@ -449,6 +449,7 @@ causalcheck_add_library(
     workload/table/client_restarts.cc workload/table/client_restarts.h
     workload/table/effect_draws.cc workload/table/effect_draws.h
     workload/table/fault_draws.cc workload/table/fault_draws.h
+    workload/table/cluster_draws.cc workload/table/cluster_draws.h
     workload/table/damage_draws.cc workload/table/damage_draws.h
     workload/table/life_draws.cc workload/table/life_draws.h
     workload/table/burst_draws.cc workload/table/burst_draws.h

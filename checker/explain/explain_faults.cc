@@ -22,8 +22,9 @@ std::string in_short(const Operation& o, const History& history) {
 
 /// Whether `fault` may have cost a backend `write`, which it had acknowledged.
 bool may_lose(const FaultWindow& fault, const Operation& write) {
-  return fault.start > write.end && (fault.kind == "crash" || fault.kind == "power-loss" ||
-                                     fault.kind == "partition" || fault.kind == "pause");
+  return fault.start > write.end &&
+         (fault.kind == "crash" || fault.kind == "power-loss" || fault.kind == "partition" ||
+          fault.kind == "pause" || fault.kind == "shutdown");
 }
 
 /// The faults that say what they did and began before `v` showed. Damage to files may show long

@@ -13,6 +13,7 @@
 #include "checker/judge/model_report.h"
 #include "checker/model/call_errors.h"
 #include "checker/model/model.h"
+#include "checker/model/models.h"
 #include "checker/model/table_offer.h"
 #include "checker/visible.h"
 
@@ -198,6 +199,10 @@ std::vector<std::string> advice_on_sessions(Guarantee broken, const model::Failu
         "if the store keeps concurrent values, and shows one again when another is replaced, "
         "declare siblings: true");
   }
+  // No token explains a write that is lost in a restart, or that every new client has to see.
+  if (is_claimed(history.declared, Guarantee::kRealTime) ||
+      std::ranges::any_of(history.faults, &model::restarts_store))
+    return advice;
   if (const std::set<std::size_t> calls = reconnects_inside(failure, history); !calls.empty()) {
     advice.push_back(client_label(history.api_calls[*calls.rbegin()].client) +
                      " reconnected in between: if the store needs a session token, close has to "

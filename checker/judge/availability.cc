@@ -11,8 +11,8 @@
 namespace causalcheck {
 namespace {
 
-constexpr std::array<std::string_view, 5> kRestartingKinds{"crash", "power-loss", "io-error",
-                                                           "corruption", "upgrade"};
+constexpr std::array<std::string_view, 6> kRestartingKinds{"crash",      "power-loss", "io-error",
+                                                           "corruption", "upgrade",    "shutdown"};
 
 /// The last acknowledged write, and the first call after the last answer that was not answered.
 std::vector<OperationIndex> calls_around_failure(const History& history) {

@@ -100,7 +100,7 @@ class QueueCheck {
   void index_calls() {
     for (const FaultWindow& fault : history_.faults) {
       first_fault_ = std::min(first_fault_, fault.start);
-      if (fault.kind == "crash" || fault.kind == "power-loss")
+      if (fault.kind == "crash" || fault.kind == "power-loss" || fault.kind == "shutdown")
         last_restart_ = std::max(last_restart_, fault.end);
     }
     for (const ApiCall& call : calls_) {

@@ -94,7 +94,7 @@ void Result::add(Result other) {
 
 bool restarts_store(const FaultWindow& fault) {
   return is_cut(fault) || fault.kind == "restart" || fault.kind == "upgrade" ||
-         fault.kind == "corruption";
+         fault.kind == "corruption" || fault.kind == "shutdown";
 }
 
 bool is_settled_by_crash(const ApiCall& call, const History& history, const Contract& contract) {

@@ -55,6 +55,7 @@ class Campaign {
   };
 
   bool make_workers();
+  bool join_later(std::uint32_t number);
   void go_on_from(const CampaignResult& earlier);
   void run_jobs(WatchList& watches);
   void work(std::uint32_t number, WatchList& watches);
@@ -133,8 +134,9 @@ Campaign::Campaign(const CampaignOptions& options) : options_(options) {
 }
 
 bool Campaign::make_workers() {
+  const std::uint32_t at_once = options_.jobs_for_load ? options_.jobs_for_load() : options_.jobs;
   for (std::uint32_t i = 0; i < options_.jobs; ++i) {
-    auto made = subject_->make_worker(options_);
+    auto made = i < at_once ? subject_->make_worker(options_) : std::unique_ptr<Worker>();
     if (made.has_error()) {
       fail(0, seed_of(0), {RunFailure::Kind::kBackend, std::move(made).error().text});
       return false;
@@ -144,6 +146,22 @@ bool Campaign::make_workers() {
     jobs_.back()->known = options_.known;
   }
   return true;
+}
+
+// Waits until the machine has room for the job, and makes its worker. False if that never happens.
+bool Campaign::join_later(std::uint32_t number) {
+  constexpr std::chrono::milliseconds kLoadPollInterval{100};
+  while (options_.jobs_for_load() <= number) {
+    const bool is_too_late = !options_.time || elapsed() > *options_.time * 3 / 4;
+    if (has_ended_ || stopped() || is_too_late) return false;
+    if (options_.so_far) intermission_.attend();
+    std::this_thread::sleep_for(kLoadPollInterval);
+  }
+  auto made = subject_->make_worker(options_);
+  if (made.has_value()) workers_[number] = *std::move(made);
+  if (made.has_error() && !stopped())
+    note_problem(*jobs_[number], "a further job did not start: " + made.error().text);
+  return workers_[number] != nullptr;
 }
 
 // As if the first job had made all those runs.
@@ -188,7 +206,7 @@ void Campaign::run_jobs(WatchList& watches) {
       error = std::current_exception();
       has_ended_ = true;
     }
-    workers_[number]->detach();
+    if (workers_[number] != nullptr) workers_[number]->detach();
     if (options_.so_far) intermission_.leave();
     lock.lock();
     if (!thrown) thrown = error;
@@ -222,6 +240,7 @@ CampaignResult Campaign::run() {
   const bool has_error = !result.errors.empty();
   if ((result.found.empty() && !has_error) || result.failure || result.overdue) return result;
   if (has_error) result.found.push_back(std::move(result.errors.front()));
+  std::erase(workers_, nullptr);
   subject_->shrink(options_, workers_, result);
   if (has_error) {
     result.errors.front() = std::move(result.found.back());
@@ -268,6 +287,10 @@ void Campaign::report_progress() const {
 }
 
 void Campaign::work(std::uint32_t number, WatchList& watches) {
+  if (workers_[number] == nullptr && !join_later(number)) {
+    ++finished_;
+    return;
+  }
   Job& job = *jobs_[number];
   Worker& worker = *workers_[number];
   worker.attach(fmt::format("job{}", number), watches);
@@ -555,8 +578,8 @@ CampaignResult Campaign::collect() {
     }
     for (std::size_t i = 0; i < kGuaranteeCount; ++i) result.examples[i].merge(job->examples[i]);
     for (const std::string& problem : job->problems) result.problems.push_back(problem);
-    result.declared = job->declared;
   }
+  if (!jobs_.empty()) result.declared = jobs_.front()->declared;
   for (auto& [kind, violation] : found) result.found.push_back(std::move(violation));
   std::sort(result.found.begin(), result.found.end(),
             [](const FoundViolation& a, const FoundViolation& b) { return a.seed < b.seed; });

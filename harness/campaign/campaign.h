@@ -153,6 +153,9 @@ struct CampaignOptions {
   std::map<std::string, std::string> forbidden_faults{};
   /// With `plans_evidence`, and for a simulated table: small programs get a share of the work.
   bool small_programs = false;
+  /// If set, only as many of the `jobs` work as this says, and the others wait for it to rise.
+  /// Needs `time`. From any thread.
+  std::function<std::uint32_t()> jobs_for_load{};
 };
 
 /// A kind of violation that a campaign met, and the lowest seed that showed it.

@@ -105,8 +105,9 @@ FaultSet faults_with_unmet_writes(const CampaignSummary& summary) {
   FaultSet kinds;
   for (const auto& [fault, verbs] : unmet_verbs(summary.coverage)) {
     const std::optional<FaultKind> kind = parse_fault_kind(fault);
-    // After corruption, any write may be lost.
-    if (kind && kind != FaultKind::kCorruption && std::ranges::any_of(verbs, can_meet))
+    // After corruption, any write may be lost. A slow disk only prepares another fault.
+    if (kind && kind != FaultKind::kCorruption && kind != FaultKind::kSlowDisk &&
+        std::ranges::any_of(verbs, can_meet))
       kinds.insert(*kind);
   }
   return kinds;

@@ -137,7 +137,9 @@ EvidencePlanner::Step EvidencePlanner::next_for_evidence(std::uint32_t number, A
   if (open.empty()) {
     const bool lacks_evidence =
         std::ranges::any_of(missing_evidence(all), &MissingEvidence::is_required) ||
-        (phase == Phase::kOvertime && !faults_with_unmet_writes(all).empty());
+        // One more run of a cluster takes half a minute, and has only some of the verbs.
+        (phase == Phase::kOvertime && !options_.plan.long_faults.in_sequence &&
+         !faults_with_unmet_writes(all).empty());
     return {.needs_more_seeds = has_few_runs(all) ||
                                 (usual_runs(all) < kRunsToGiveUp && lacks_evidence) ||
                                 (phase == Phase::kOvertime && awaits_point(all.coverage))};

@@ -98,6 +98,7 @@ causalcheck_add_program(
     commands/commands.h
     commands/fuzz/fuzz_arguments.cc commands/fuzz/fuzz_arguments.h
     commands/fuzz/fuzz_faults.cc commands/fuzz/fuzz_faults.h
+    commands/fuzz/jobs_for_load.cc commands/fuzz/jobs_for_load.h
     commands/fuzz/fuzz_outcome.cc commands/fuzz/fuzz_outcome.h
     commands/fuzz/fuzz_search.cc commands/fuzz/fuzz_search.h
     commands/fuzz/logbook.cc commands/fuzz/logbook.h

@@ -4,7 +4,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <condition_variable>
 #include <cstdio>
+#include <utility>
 
 #include "harness/cli/output.h"
 #include "harness/cli/print/campaign_text.h"
@@ -32,10 +34,31 @@ std::string fitted(const std::vector<std::string>& parts, std::size_t width) {
 
 ProgressLine::ProgressLine() : terminal_(is_terminal(STDERR_FILENO)) {}
 
-ProgressLine::~ProgressLine() { wipe(); }
+ProgressLine::~ProgressLine() {
+  filler_ = {};
+  wipe();
+}
+
+void ProgressLine::fill_silences() {
+  filler_ = std::jthread([this](const std::stop_token& stop) {
+    const std::chrono::seconds interval =
+        terminal_ ? std::chrono::seconds(1) : 2 * kPlainIntervalMin;
+    std::condition_variable_any never;
+    std::unique_lock lock(mutex_);
+    while (!never.wait_for(lock, stop, interval, [&stop] { return stop.stop_requested(); })) {
+      const Clock::duration silence = Clock::now() - news_at_;
+      if (silence < interval / 2) continue;
+      const std::vector<std::string> parts{stage_,
+                                           "waiting for the cluster for " + duration_text(silence)};
+      lock.unlock();
+      write(parts);
+      lock.lock();
+    }
+  });
+}
 
 void ProgressLine::show(const CampaignProgress& p) {
-  if (!due(p.elapsed)) return;
+  if (!due(p.elapsed, "repeating the failure")) return;  // only that can follow the last news
   std::vector<std::string> parts{
       counted(p.runs, "run"),
       fmt::format("{} events/s", grouped(static_cast<std::uint64_t>(p.events_per_second()))),
@@ -46,8 +69,13 @@ void ProgressLine::show(const CampaignProgress& p) {
 }
 
 void ProgressLine::show(const ShrinkProgress& p) {
-  if (!due(p.elapsed)) return;
+  if (!due(p.elapsed, shrinking_text(p))) return;
   write({shrinking_text(p), counted(p.runs, "run"), duration_text(p.elapsed)});
+}
+
+void ProgressLine::show_replay(std::uint32_t number, std::uint32_t of, std::uint32_t failed) {
+  const std::string stage = fmt::format("replay {} of {}, {} failed so far", number, of, failed);
+  if (due(Clock::now() - began_, stage)) write({stage, duration_text(Clock::now() - began_)});
 }
 
 void ProgressLine::show(const SelftestProgress& p) {
@@ -64,7 +92,10 @@ void ProgressLine::complain_now(std::string_view text) {
 
 // A terminal is told everything; elsewhere a line comes every few seconds, and in a long log every
 // minute. Time begins anew with each part of the work.
-bool ProgressLine::due(std::chrono::nanoseconds elapsed) {
+bool ProgressLine::due(std::chrono::nanoseconds elapsed, std::string stage) {
+  const std::lock_guard lock(mutex_);
+  news_at_ = Clock::now();
+  stage_ = std::move(stage);
   if (elapsed < last_) last_ = {};
   const auto interval =
       std::clamp<std::chrono::nanoseconds>(elapsed / 10, kPlainIntervalMin, kPlainIntervalMax);

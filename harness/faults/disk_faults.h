@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -68,6 +69,8 @@ class DiskFaults {
   [[nodiscard]] virtual bool begin_call() = 0;
   /// After it. True if the store has to be reopened now.
   [[nodiscard]] virtual bool end_call(bool has_failed) = 0;
+  /// Holds each of the next `calls` writes and syncs of this process for `delay`.
+  virtual void slow_down(std::chrono::milliseconds delay, std::uint32_t calls) = 0;
   /// Makes a later file call fail, in a way that `runtime` chooses. It replaces the last such aim.
   virtual void aim_error(Runtime& runtime) = 0;
   /// The file calls that failed since this was last asked, in words. Empty if none did.

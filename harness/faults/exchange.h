@@ -137,11 +137,14 @@ template <class Request>
 typename Request::Answer FaultInjector::over_the_wire(FaultedClient& client,
                                                       const DrawnFault& fault, Time deadline,
                                                       Request& request) {
-  const WireFault wire = wire_fault_of(fault);
+  const WireFault wire = wire_fault_at_call(fault);
   const LinkEffects before = links_->effects(client.label);
   const bool strikes = links_->strike(client.label, wire.way, wire.treatment);
   std::optional<std::size_t> window;
-  if (strikes) window = began(*fault.kind, client.label, current_call());
+  if (strikes) {
+    window = links_->is_shared() ? began(*fault.kind, kAllClients)
+                                 : began(*fault.kind, client.label, current_call());
+  }
   const bool gives_up = strikes && wire.gives_up;
   typename Request::Answer answer =
       request.send(gives_up ? std::min(deadline, client.raw->now() + wire.patience) : deadline);

@@ -32,9 +32,10 @@ struct Outage {
   /// Of a partition, where `cuts_links`: the senders and receivers between which packets are lost.
   std::vector<std::pair<std::string, std::string>> links{};
   Runtime* runtime = nullptr;  // chooses what survives a power loss, and which file calls fail
+  bool is_graceful = false;    // as in LongFault
 };
 
-/// Optional power: a backend with several nodes that can be kept under a fault for longer than an
+/// Optional power: a backend with nodes that can be kept under a fault for longer than an
 /// election takes. No call may wait for open operations to end.
 class FailsOver {
  public:
@@ -45,7 +46,7 @@ class FailsOver {
   [[nodiscard]] virtual Result<void> begin_outage(const Outage& outage) = 0;
   /// Also called after `begin_outage` has failed.
   [[nodiscard]] virtual Result<void> end_outage(const Outage& outage) = 0;
-  /// What the last power loss or I/O error did to the disks, in words, where that is known.
+  /// What the last power loss, I/O error or shutdown did, in words, where that is known.
   [[nodiscard]] virtual std::string last_losses() const { return {}; }
   /// As `leader`, during an outage. Errors: also kDeadline, if asking takes longer than `wait`.
   [[nodiscard]] virtual Result<std::string> leader_within(Time /*wait*/) { return leader(); }

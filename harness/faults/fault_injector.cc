@@ -117,6 +117,7 @@ Attempt<void> FaultInjector::begin(const Plan& plan, std::function<void()> on_se
   if (on_wire_) {
     if (links_ == nullptr) links_ = std::make_unique<ClientLinks>();
     links_->begin_log();
+    links_->share(powers_.proxied->shared_links());
     powers_.proxied->use_routes(links_.get());
   }
   return {};
@@ -191,7 +192,9 @@ void FaultInjector::end() {
   stop();  // which a run that was given up did not come to
   if (powers_.store != nullptr) powers_.store->use_store(nullptr);
   if (powers_.links != nullptr) powers_.links->use_link_faults(nullptr);
-  if (std::exchange(on_wire_, false)) powers_.proxied->use_routes(nullptr);
+  if (!std::exchange(on_wire_, false)) return;
+  powers_.proxied->use_routes(nullptr);
+  links_->share({});
 }
 
 // Requests of a session over an object store meet the network between the two.
@@ -290,7 +293,7 @@ RequestFate FaultInjector::draw_fate(FaultedClient& client, FaultSite site) {
 
 RequestFate FaultInjector::fate_at_link(const FaultedClient& client, Direction direction) const {
   // A client inside a backend with links of its own sits at its process; what is cut is the links.
-  if (stopped_ || on_wire_ || powers_.links != nullptr) return {};
+  if (stopped_ || has_own_links() || powers_.links != nullptr) return {};
   const Time now = client.raw->now();
   if (direction == Direction::kRequests) {
     if (client.is_down(now)) {
@@ -311,7 +314,7 @@ bool FaultInjector::unleash(FaultedClient& client, const DrawnFault& fault) {
   const bool cuts_node = fault.kind == FaultKind::kPartition && powers_.partition != nullptr &&
                          (odd || powers_.store != nullptr);
   const bool slows_node = fault.kind == FaultKind::kDelay && powers_.lag != nullptr && odd;
-  if (on_wire_ && !cuts_node && !slows_node && kOfTheWire.contains(*fault.kind)) {
+  if (has_own_links() && !cuts_node && !slows_node && kOfTheWire.contains(*fault.kind)) {
     return unleash_on_wire(client, fault);
   }
   switch (*fault.kind) {
@@ -358,6 +361,9 @@ bool FaultInjector::unleash(FaultedClient& client, const DrawnFault& fault) {
     }
     case FaultKind::kIoError:
       aim_error(client);
+      return true;
+    case FaultKind::kSlowDisk:
+      slow_disk(fault.parameter);
       return true;
     case FaultKind::kCorruption:
     case FaultKind::kUpgrade:

@@ -28,8 +28,10 @@
 
 namespace causalcheck {
 
+struct Call;
 class DiskFaults;
 class LongFaultDriver;
+struct WireFault;
 
 /// Where a fault can strike.
 enum class FaultSite : std::uint8_t {
@@ -149,6 +151,10 @@ class FaultInjector final : public LinkFaults {
   [[nodiscard]] FaultedClient* client_of(const Runtime& runtime);
   [[nodiscard]] Backend& checked() { return checked_; }
   [[nodiscard]] Scheduler& scheduler() { return scheduler_; }
+  /// Around an exchange of a session. Where clients share their links, the size of the request
+  /// tells where to cut the next one.
+  void begin_request(const Call& call);
+  void end_request(bool is_answered);
   /// `request` on its way to whoever answers it, and back.
   template <class Request>
   [[nodiscard]] typename Request::Answer exchange(FaultedClient& client, FaultSite site,
@@ -196,6 +202,7 @@ class FaultInjector final : public LinkFaults {
     bool is_planned = false;
     std::optional<Choices> faults{};  // if it is planned
     std::vector<std::uint32_t> draws{};
+    ClientLinks::Request request{};
   };
   class Effect;
 
@@ -230,11 +237,15 @@ class FaultInjector final : public LinkFaults {
   void restart_store(std::string_view why, std::size_t window,
                      const std::function<Result<void>()>& restart);
   void aim_error(FaultedClient& client);
+  void slow_disk(std::uint32_t how);
   void begin_disk_call(FaultedClient& client);
   void reopen_store();
   void describe_last_error();
   // On a real network.
   [[nodiscard]] bool unleash_on_wire(FaultedClient& client, const DrawnFault& fault);
+  [[nodiscard]] WireFault wire_fault_at_call(const DrawnFault& fault);
+  /// Whether faults of a client's whole link act on real connections.
+  [[nodiscard]] bool has_own_links() const { return on_wire_ && !links_->is_shared(); }
   void flip(FaultedClient& client, std::size_t window, std::uint32_t how);
   void mend(const ClientWindow& window);
   void conclude(std::size_t window, FaultKind kind, const std::string& label,

@@ -74,8 +74,11 @@ std::string_view lacks_for_disk_fault(FaultKind kind, const FaultPowers& powers)
   if (powers.failover != nullptr && powers.failover->failover_traits().kinds.contains(kind)) {
     return "";
   }
-  if (kind == FaultKind::kDiskLoss) return R"(it needs a cluster file with "survives_disk_loss")";
-  if (kind == FaultKind::kMembership) return R"(it needs a cluster file with "join" and "leave")";
+  if (kind == FaultKind::kDiskLoss)
+    return R"(it needs a cluster file with "survives_disk_loss", and several nodes)";
+  if (kind == FaultKind::kMembership)
+    return R"(it needs a cluster file with "join" and "leave", and several nodes)";
+  if (kind == FaultKind::kShutdown) return "it needs a cluster file";
   const DiskFaults* const disk = powers.folder == nullptr ? nullptr : powers.folder->disk_faults();
   if (powers.folder != nullptr && disk == nullptr) return "it needs plain threads";
   if (kind == FaultKind::kUpgrade) {
@@ -91,6 +94,8 @@ std::string_view lacks_for_disk_fault(FaultKind kind, const FaultPowers& powers)
                ? ""
                : "it needs put and get";
   }
+  if (kind == FaultKind::kSlowDisk && disk != nullptr && powers.api == nullptr)
+    return "it needs a table";
   if (disk != nullptr) return powers.folder->why_no_power_loss();
   return "it needs a store made from a folder, or a cluster file whose start command uses {data}";
 }
@@ -131,7 +136,9 @@ FaultPowers powers_of(Backend& backend) {
   if (powers.declared.execution != Execution::kThreads) powers.proxied = nullptr;
   const bool has_timers =
       powers.declared.execution == Execution::kThreads || powers.simulation != nullptr;
-  if (powers.failover != nullptr && (!has_timers || backend.nodes().size() < 2)) {
+  if (powers.failover != nullptr &&
+      (!has_timers ||
+       (backend.nodes().size() < 2 && !powers.failover->failover_traits().in_every_run))) {
     powers.failover = nullptr;
   }
   return powers;
@@ -150,7 +157,8 @@ std::string_view lacks_for(FaultKind kind, const FaultPowers& powers) {
       !is_map(powers.api->api_offer())) {
     return "it needs put and get";
   }
-  if ((kind == FaultKind::kPowerLoss || kind == FaultKind::kIoError) &&
+  if ((kind == FaultKind::kPowerLoss || kind == FaultKind::kIoError ||
+       kind == FaultKind::kSlowDisk) &&
       !powers.no_disk_faults.empty())
     return powers.no_disk_faults;
   if (kFaultsOfS3.contains(kind)) return "it is not a simulation with a SimulatedS3";

@@ -113,8 +113,10 @@ Result<Reply> FaultySession::perform(const Call& call, Time deadline) {
   }
   LongFaultDriver* const driver = faults_.long_fault();
   const Time start = driver == nullptr ? Time() : faults_.scheduler().now();
+  faults_.begin_request(call);
   Result<Reply> reply = faults_.exchange(
       client_, call.is_commit() ? FaultSite::kCommit : FaultSite::kRead, deadline, request);
+  faults_.end_request(reply.has_value() && (reply->invoked == nullptr || reply->invoked->is_ok()));
   if (driver != nullptr) driver->note_return(start, reply.has_error());
   return reply;
 }

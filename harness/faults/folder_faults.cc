@@ -120,6 +120,17 @@ void FaultInjector::aim_error(FaultedClient& client) {
   runtime.note_in(noted_);
 }
 
+void FaultInjector::slow_disk(std::uint32_t how) {
+  constexpr std::uint32_t kSlowCalls = 6;
+  if (disk_ == nullptr) return;
+  const std::chrono::milliseconds delay(16U >> how % 3);
+  const std::size_t window = began(FaultKind::kSlowDisk, nodes_.front());
+  disk_->slow_down(delay, kSlowCalls);
+  recorder_.describe_fault(window, fmt::format("the next {} writes and syncs wait for {} ms each",
+                                               kSlowCalls, delay.count()));
+  ended(window);
+}
+
 void FaultInjector::describe_last_error() {
   if (!aimed_error_) return;
   const std::size_t window = *std::exchange(aimed_error_, std::nullopt);

@@ -10,6 +10,7 @@
 
 #include "harness/formats/json/json_text.h"
 #include "harness/store/owns_cluster.h"
+#include "harness/support/scope_end.h"
 #include "harness/support/secrets.h"
 #include "harness/workload/plan/long_fault.h"
 
@@ -42,6 +43,10 @@ std::string outage_text(const Outage& outage, OutageTarget target) {
 
 Outage outage_of(const LongFault& fault, const std::vector<std::string>& nodes, std::size_t leader,
                  bool cuts_links) {
+  Outage outage{.kind = parse_fault_kind(fault.kind).value_or(FaultKind::kPause),
+                .nodes = nodes,
+                .is_graceful = fault.is_graceful};
+  if (nodes.size() == 1 || fault.target == OutageTarget::kAll) return outage;
   // The leader comes first, and the followers in an order that `pick` rotates.
   std::vector<std::string> order = nodes;
   std::rotate(order.begin(), order.begin() + static_cast<std::ptrdiff_t>(leader), order.end());
@@ -54,9 +59,7 @@ Outage outage_of(const LongFault& fault, const std::vector<std::string>& nodes, 
   const std::size_t minority = std::max<std::size_t>(1, (order.size() - 1) / 2);
   const bool is_odd = fault.pick >= kLongFaultPicks / 2;
 
-  Outage outage{parse_fault_kind(fault.kind).value_or(FaultKind::kPause), part(0, 1)};
-  if (fault.target == OutageTarget::kFollower) outage.nodes = part(1, 1);
-  if (fault.target == OutageTarget::kAll) outage.nodes = nodes;
+  outage.nodes = part(fault.target == OutageTarget::kFollower ? 1 : 0, 1);
   if (fault.target == OutageTarget::kBridge) outage.nodes = part(0, minority);
   if (fault.target == OutageTarget::kMinority) {
     outage.nodes = part(is_odd && minority > 1 ? 0 : 1, minority);
@@ -103,10 +106,10 @@ LongFaultDriver::LongFaultDriver(const Plan& plan, FailsOver& power, std::vector
       recorder_(recorder),
       interrupt_(interrupt),
       on_over_(std::move(on_over)) {
-  const FaultSet kinds = in_sequence_ ? kinds_of_long_faults(plan) : FaultSet();
+  const FaultSet kinds = in_sequence_ ? kinds_of_long_faults(plan) - kFaultsOfEveryRun : FaultSet();
   for (std::uint32_t i = 0; i < kinds.size(); ++i) {
     for (const OutageTarget target :
-         long_fault_targets(kinds.nth(i), traits_.cuts_links, traits_.stops_all)) {
+         long_fault_targets(kinds.nth(i), traits_.cuts_links, traits_.stops_all, nodes_.size())) {
       tally_.targets[long_fault_name(to_string(kinds.nth(i)), target)];
     }
   }
@@ -131,6 +134,7 @@ void LongFaultDriver::conduct() {
 LongFaultDriver::Leader LongFaultDriver::strike(Leader leader) {
   begin_fault(leader);
   const Leader meanwhile = sit_out_fault(leader);
+  await_calls();
   if (triggered_ < faults_.size() && faults_[triggered_].overlaps && !has_given_up()) {
     ++triggered_;
     ++tally_.overlapping;
@@ -198,6 +202,19 @@ LongFaultDriver::Leader LongFaultDriver::sit_out_fault(Leader leader) {
   return leader;
 }
 
+// In a script, a call that waits for the struck node holds up all later ones. Some of those have to
+// meet the other nodes before the fault ends.
+void LongFaultDriver::await_calls() {
+  constexpr std::uint64_t kAnswersWanted = 20;
+  if (!in_sequence_ || !is_replay_ || last_nodes_.size() == nodes_.size()) return;
+  const std::uint64_t enough = answers_ + kAnswersWanted;
+  const Time until = runtime_.now() + std::min(3 * call_limit(), traits_.failover * 3 / 2);
+  while (!stopped_ && !has_given_up() && due_fault_ < triggered_ &&
+         (is_in_bulk_ || (answers_ < enough && runtime_.now() < until))) {
+    sleep_through(kLeaderPollInterval / 5);
+  }
+}
+
 void LongFaultDriver::end_fault() {
   const OpenOutage open = open_.back();
   const Time length = runtime_.now() - began_at_[open.fault];
@@ -207,13 +224,15 @@ void LongFaultDriver::end_fault() {
   healed_at_ = timeline_.faults[open.fault].end = scheduler_.now();
   const FaultKind kind = open.outage.kind;
   if (kind == FaultKind::kIoError && !power_.has_failed_file_calls()) ++idle_io_errors_;
-  const bool damages = kind == FaultKind::kPowerLoss || kind == FaultKind::kIoError;
+  const bool damages =
+      kind == FaultKind::kPowerLoss || kind == FaultKind::kIoError || kind == FaultKind::kShutdown;
   const std::string losses = damages ? power_.last_losses() : "";
   recorder_.describe_fault(
-      open.window,
-      fmt::format("for {:.1f} s{}{}{}", std::chrono::duration<double>(length).count(),
-                  open.leader ? ", when " + nodes_[*open.leader] + " was the leader" : "",
-                  losses.empty() ? "" : "; ", losses));
+      open.window, fmt::format("for {:.1f} s{}{}{}", std::chrono::duration<double>(length).count(),
+                               open.leader && nodes_.size() > 1
+                                   ? ", when " + nodes_[*open.leader] + " was the leader"
+                                   : "",
+                               losses.empty() ? "" : "; ", losses));
   recorder_.end_fault(open.window);
 }
 
@@ -325,7 +344,25 @@ bool LongFaultDriver::pace(Runtime& runtime) {
   return !(in_sequence_ && is_over());
 }
 
-void LongFaultDriver::await(std::uint32_t due_fault, std::uint32_t due_ms, Runtime& runtime) {
+bool LongFaultDriver::is_bulk_over() const {
+  constexpr std::uint32_t kBulkFailuresMax = 12;
+  return bulk_failures_ >= kBulkFailuresMax || scheduler_.now() > bulk_until_.value_or(Time::max());
+}
+
+void LongFaultDriver::back_off(Runtime& runtime) {
+  ++bulk_failures_;
+  runtime.sleep_until(runtime.now() + traits_.failover / kSettlingShare);
+}
+
+void LongFaultDriver::await(std::uint32_t due_fault, std::uint32_t due_ms, bool is_bulk,
+                            Runtime& runtime) {
+  due_fault_ = due_fault;
+  is_in_bulk_ = is_bulk && due_ms >= kDueAtEffect;
+  const AtScopeEnd limit_bulk([&] {
+    // While all nodes are there, the writes of many runs add up.
+    const Time length = std::chrono::seconds(is_in_bulk_ ? 20 : 3);
+    if (is_bulk && !bulk_until_) bulk_until_ = scheduler_.now() + length;
+  });
   wait_until(runtime, [this] { return phase_ != Phase::kLooking; });
   if (due_ms < kDueAtTrigger) return;
   wait_until(runtime, [&] {

@@ -19,8 +19,8 @@
 
 namespace causalcheck {
 
-/// The nodes and links that `fault` affects when `nodes[leader]` leads. There are two nodes or
-/// more. Target::kSame counts as the leader.
+/// The nodes and links that `fault` affects when `nodes[leader]` leads.
+/// Target::kSame counts as the leader.
 [[nodiscard]] Outage outage_of(const LongFault& fault, const std::vector<std::string>& nodes,
                                std::size_t leader, bool cuts_links);
 
@@ -51,13 +51,18 @@ class LongFaultDriver {
   /// Waits until a client of the cascade may make its next call. False once a sequence of faults is
   /// over, which ends the run.
   [[nodiscard]] bool pace(Runtime& runtime);
-  /// Waits until a replayed call with these members of PlannedCall may be made.
-  void await(std::uint32_t due_fault, std::uint32_t due_ms, Runtime& runtime);
+  /// Waits until a replayed call with these members of ScriptEntry may be made.
+  void await(std::uint32_t due_fault, std::uint32_t due_ms, bool is_bulk, Runtime& runtime);
+  /// Whether the bulk writes have had their time, or have failed too often.
+  [[nodiscard]] bool is_bulk_over() const;
+  /// Gives the nodes some time, after a bulk write has failed.
+  void back_off(Runtime& runtime);
   /// Notes when the call that starts at `call` was made.
   void note_call(Position call);
   /// A call that was made at `start` has returned.
   void note_return(Time start, bool has_failed) {
     timeline_.calls.push_back({start, scheduler_.now(), has_failed});
+    if (!has_failed) ++answers_;
   }
   /// A call gives up early during the fault, so that its client can go on at another node.
   [[nodiscard]] Time shorten(Time deadline) const;
@@ -104,6 +109,7 @@ class LongFaultDriver {
   [[nodiscard]] Leader strike(Leader leader);
   void begin_fault(Leader leader);
   [[nodiscard]] Leader sit_out_fault(Leader leader);
+  void await_calls();
   void end_fault();
   [[nodiscard]] Leader find_leader();
   [[nodiscard]] Result<Leader> ask_for_leader(std::optional<Time> wait);
@@ -141,6 +147,11 @@ class LongFaultDriver {
   std::uint64_t paced_until_ = 0;
   Time paced_span_{};
   std::optional<Time> healed_at_{};
+  std::uint64_t answers_ = 0;
+  std::uint32_t due_fault_ = 0;  // of the script's latest call
+  bool is_in_bulk_ = false;      // that call is a bulk write under its fault
+  std::optional<Time> bulk_until_{};
+  std::uint32_t bulk_failures_ = 0;
   std::vector<OpenOutage> open_{};
   std::vector<std::string> last_nodes_{};
   std::map<Position, std::pair<std::uint32_t, std::uint32_t>> call_times_{};  // fault, time

@@ -27,7 +27,8 @@ Attempt<LongFaultOptions> choose_long_faults(const std::string& word,
   if (word == "none" || (word.empty() && options.kinds.empty())) return options;
   if (traits.kinds.empty()) {
     return Refusal::because(
-        "long faults need several nodes that can be killed, paused or cut off; see "
+        "long faults need several nodes that can be killed, paused or cut off, or a cluster file; "
+        "see "
         "docs/reference/clusters.md");
   }
   if (options.kinds.empty()) {
@@ -38,6 +39,7 @@ Attempt<LongFaultOptions> choose_long_faults(const std::string& word,
       std::chrono::ceil<std::chrono::milliseconds>(traits.failover).count());
   options.cuts_links = traits.cuts_links;
   options.stops_all = traits.stops_all;
+  options.nodes = static_cast<std::uint32_t>(backend.nodes().size());
   options.in_sequence = traits.in_every_run;
   return options;
 }

@@ -1,11 +1,14 @@
 #pragma once
 
 #include <string_view>
+#include <vector>
 
 #include "harness/faults/proxy/endpoint.h"
 #include "harness/support/result.h"
 
 namespace causalcheck {
+
+class ProxyLink;
 
 /// Where the connections of clients really go: the faults of a run.
 class Routes {
@@ -31,6 +34,9 @@ class Proxied {
   /// does at all times what the drain and the backend itself ask. Called when no session is open;
   /// `routes` outlives its use.
   virtual void use_routes(Routes* routes) = 0;
+  /// Of a backend that cannot tell whose a connection is: the links of its own proxy, through which
+  /// they all go. Valid until the next reset.
+  [[nodiscard]] virtual std::vector<ProxyLink*> shared_links() { return {}; }
 };
 
 }  // namespace causalcheck

@@ -11,6 +11,7 @@
 #include "checker/judge/key_guarantees.h"
 #include "checker/judge/replica_logs.h"
 #include "harness/run/ending.h"
+#include "harness/run/interrupted.h"
 #include "harness/run/subscriptions.h"
 #include "harness/store/offers_api.h"
 #include "harness/store/served_store.h"
@@ -280,7 +281,9 @@ bool wait_for_agreement(Runtime& runtime, const AgreementLimits& limits,
       limits.patience > Time::zero() ? (until - began) / kTriesInALimit : kLongestAgreementPause;
   for (Time pause = kFirstAgreementPause;; pause = std::min(2 * pause, longest)) {
     runtime.sleep_until(std::min(runtime.now() + pause, until));
-    const bool is_last = runtime.now() >= until;
+    // The runner gives such an interrupted run no verdict.
+    const bool is_last =
+        runtime.now() >= until || (limits.catch_up > Time::zero() && process_is_interrupted);
     if (agree()) {
       seen.longest = std::max(seen.longest, runtime.now() - began);
       return true;

@@ -129,6 +129,18 @@ Recovery blame_in_cluster(Backend& backend, OwnsCluster& cluster, const HealedRu
 
 }  // namespace
 
+std::optional<std::string> give_up_failed_cluster(OwnsCluster& cluster, const History& history) {
+  const FaultWindow* const failure = failure_in(history);
+  if (failure == nullptr || failure->kind != to_string(StoreFailure::Kind::kRecovery))
+    return std::nullopt;
+  cluster.replace_at_reset();
+  const std::optional<std::string> node =
+      cluster.has_lost_node() ? std::nullopt : cluster.starved_node();
+  if (!node) return std::nullopt;
+  return fmt::format(
+      "node {} hardly got a processor; use fewer --jobs, or a machine with less load", *node);
+}
+
 RunInfo probe_run(std::uint64_t number, Time call_timeout, const Datum& offer) {
   RunInfo run{fmt::format("probe-{}", number), {"t0"}, call_timeout};
   if (!offer.is_null() && !TableOffer(offer).takes_cascade) run.api_options.emplace();

@@ -11,6 +11,8 @@
 
 namespace causalcheck {
 
+class OwnsCluster;
+
 /// A run for `probe_service`. `offer` is that of a table, or null.
 [[nodiscard]] RunInfo probe_run(std::uint64_t number, Time call_timeout, const Datum& offer);
 
@@ -48,5 +50,10 @@ struct Recovery {
 /// in a folder has a rule of its own. A built-in backend is never blamed, since its settings may
 /// keep clients away from the leader.
 [[nodiscard]] Recovery await_recovery(Backend& backend, const HealedRun& run);
+
+/// If `history` ends with nodes that did not recover, the next run gets new ones. Returns why they
+/// are not to blame, if they were starved.
+[[nodiscard]] std::optional<std::string> give_up_failed_cluster(OwnsCluster& cluster,
+                                                                const History& history);
 
 }  // namespace causalcheck

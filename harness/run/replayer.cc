@@ -209,7 +209,8 @@ void Replayer::act(const Act& act) {
   if (failure_) return;
   const auto place = static_cast<std::size_t>(act.entry - script_.data());
   const LongFaultDriver* const driver = faults_ == nullptr ? nullptr : faults_->long_fault();
-  const bool is_useless = threads_ != nullptr && driver != nullptr && driver->has_given_up();
+  const bool is_useless = threads_ != nullptr && driver != nullptr &&
+                          (driver->has_given_up() || (entry.is_bulk && driver->is_bulk_over()));
   if (is_call && (has_spun_ || is_useless || (skips_ && skips_(place)))) {
     done(act.begins);
     return done(act.ends);
@@ -330,6 +331,10 @@ void Replayer::make_other_call(Client& client, const Act& act) {
                               simulation_->work().steps - steps_before >= kStepsOfASpin);
     if (reply.has_value() && reply->invoked != nullptr && !reply->invoked->is_unknown())
       calls_.note_progress();
+    if (entry.is_bulk && faults_ != nullptr && faults_->long_fault() != nullptr &&
+        (reply.has_error() || reply->invoked == nullptr || !reply->invoked->is_ok())) {
+      faults_->long_fault()->back_off(*client.runtime);
+    }
     if (reply.has_error() && faults_ != nullptr &&
         outcome_of(reply.error().code) == Outcome::kInfo) {
       client.must_reconnect = true;
@@ -426,7 +431,8 @@ void Replayer::keep_time(const Act& act, Runtime& runtime) {
   const bool is_early = entry.due_fault == 0 && entry.due_ms == LongFaultDriver::kDueAtTrigger &&
                         entry.start < first_write_end_ && entry.start < script_.back().start;
   ++keeping_time_;
-  faults_->long_fault()->await(entry.due_fault, is_early ? 0 : entry.due_ms, runtime);
+  faults_->long_fault()->await(entry.due_fault, is_early ? 0 : entry.due_ms, entry.is_bulk,
+                               runtime);
   --keeping_time_;
   moved_at_ = clients_time();
 }

@@ -124,7 +124,7 @@ RunResult Runner::Parts::run_in_turn(const Plan& plan, const History* recorded, 
 
 // A store in a folder is watched only for the faults of its disk.
 RunResult Runner::Parts::run_undisturbed(const Plan& plan, const History* recorded, Guide* guide) {
-  if (folder_ != nullptr) folder_->watch_file_calls(cuts_store(plan));
+  if (folder_ != nullptr) folder_->watch_file_calls(meets_disk_faults(plan));
   has_lost_stretch_ = false;
   RunResult result = run_once(plan, recorded, guide);
   if (has_lost_stretch_) {
@@ -165,6 +165,7 @@ RunResult Runner::Parts::run_undisturbed(const Plan& plan, const History* record
   if (!why && result.report.verdict == Verdict::kBreaks && reporter_->has_ended_from_outside()) {
     why = "a process of the store was ended from outside";
   }
+  if (!why && cluster_ != nullptr) why = give_up_failed_cluster(*cluster_, recorder_.history());
   if (!why) return result;
   excuse_store(*why, recorder_.history(), result);
   return result;  // one name on all paths, so that its kilobytes are not moved
@@ -290,6 +291,10 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
     result.long_faults = faults_->long_fault()->tally();
     result.faults[static_cast<std::size_t>(FaultKind::kIoError)].hit -=
         faults_->long_fault()->idle_io_errors();
+    if (process_is_interrupted) {
+      result.report = {};
+      cut_off_by("interrupted before the nodes had had time to recover", result.report);
+    }
   }
   return result;
 }
@@ -316,13 +321,16 @@ void Runner::Parts::begin(const Plan& plan) {
 
 void Runner::Parts::prepare_faults(const Plan& plan, const History* recorded) {
   const bool is_drawn = recorded == nullptr && !plan.choices;
-  if (cluster_ != nullptr) cluster_->expect_faults(kinds_of_long_faults(plan), !is_drawn);
+  if (cluster_ != nullptr) {
+    cluster_->expect_faults(kinds_of_long_faults(plan), !is_drawn);
+    if (plan.long_fault && plan.long_fault->needs_new_cluster) cluster_->replace_at_reset();
+  }
   if (disk_ == nullptr) return;
   // A replay gets a new process, as it does in a new campaign.
   const bool is_candidate =
       options_.shares_process && !plan.script.empty() && faults_of_run(plan).empty();
-  disk_->prepare(faults_of_run(plan),
-                 (is_drawn || is_candidate) && !cuts_store(plan) && !reopens_in_new_process(plan));
+  disk_->prepare(faults_of_run(plan), (is_drawn || is_candidate) && !meets_disk_faults(plan) &&
+                                          !reopens_in_new_process(plan));
 }
 
 // What the run of `plan` is checked against, once the backend has been reset for it.
@@ -334,7 +342,8 @@ Declaration Runner::Parts::declaration_of(const Plan& plan) const {
       checked_in(plan, options_.settings, promises_of(declared_), offer["contract"]);
   if (options_.settings.may_lack_contract && simulation_ != nullptr)
     checked = with_contract(checked, offer["contract"]);
-  if (folder_ != nullptr && cuts_store(plan)) checked.claims.insert(Guarantee::kAvailability);
+  if (folder_ != nullptr && meets_disk_faults(plan))
+    checked.claims.insert(Guarantee::kAvailability);
   if (disk_ == nullptr || !faults_of(plan.faults).contains(FaultKind::kCorruption) ||
       disk_->disk_traits().detects_corruption) {
     return checked;

@@ -18,7 +18,9 @@ std::string padded_run_id(const std::string& prefix, std::uint64_t number) {
                      kIdBytes - std::min(prefix.size() + 1, kIdBytes - 1));
 }
 
-bool cuts_store(const Plan& plan) { return !(faults_of(plan.faults) & kFaultsOfFolder).empty(); }
+bool meets_disk_faults(const Plan& plan) {
+  return !(faults_of(plan.faults) & (kFaultsOfFolder | FaultSet{FaultKind::kSlowDisk})).empty();
+}
 
 TestReach reach_of(Backend& backend) {
   const FaultPowers powers = powers_of(backend);
@@ -35,8 +37,9 @@ TestReach reach_of(Backend& backend) {
   reach.owns_folder = powers.folder != nullptr;
   reach.simulated = powers.simulation != nullptr;
   reach.on_threads = powers.declared.execution == Execution::kThreads;
-  reach.fails_over =
-      powers.failover != nullptr && !powers.failover->failover_traits().kinds.empty();
+  reach.fails_over = powers.failover != nullptr &&
+                     !powers.failover->failover_traits().kinds.empty() &&
+                     backend.nodes().size() > 1;
   return reach;
 }
 

@@ -19,7 +19,7 @@ namespace causalcheck {
 [[nodiscard]] std::string padded_run_id(const std::string& prefix, std::uint64_t number);
 
 /// Whether the plan arms a crash or a power loss.
-[[nodiscard]] bool cuts_store(const Plan& plan);
+[[nodiscard]] bool meets_disk_faults(const Plan& plan);
 
 /// How long a store may need to serve again after all faults have healed.
 [[nodiscard]] Time recovery_limit_of(const RunnerOptions& options, const CascadeTimes& times,

@@ -39,7 +39,7 @@ struct FaultPowers {
   /// Of a backend that switches clients around the calls of a store that it wraps.
   const OverlapCounter* overlaps = nullptr;
   OwnsFolder* folder = nullptr;
-  FailsOver* failover = nullptr;  // of several nodes only, on threads or in a simulation
+  FailsOver* failover = nullptr;  // of several nodes or a cluster file, where time passes
   /// If not empty, why partitions are refused: cutting off clients alone would mislead.
   std::string no_partitions{};
   Simulated* simulation = nullptr;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,8 @@ class OwnsCluster {
   [[nodiscard]] virtual std::vector<std::string> addresses() const = 0;
   /// Whether a node has ended, and no fault has told it to. From any thread.
   [[nodiscard]] virtual bool has_lost_node() const = 0;
+  /// The name of a node that is ready to run, and hardly gets a processor. Takes half a second.
+  [[nodiscard]] virtual std::optional<std::string> starved_node() const = 0;
   /// Makes the next `reset` start new servers and a new adapter program.
   virtual void replace_at_reset() = 0;
   /// The run of the next `reset` has long faults of these kinds. A replay gets a new cluster if

@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import json
+import os
 import signal
 from typing import Any
 
@@ -34,6 +35,14 @@ class Recovery(ClusterTest):
                 with self.subTest(bug):
                     self.assertEqual(result.get("verdict"), verdict, result)
                     self.assertIn(text, json.dumps(result))
+
+    def test_a_starved_node_is_not_blamed(self) -> None:
+        # After its restart, the node is eight loops on one processor.
+        loops = f"taskset -pc {min(os.sched_getaffinity(0))} $$; for _ in $(seq 8); do while :; do :; done & done; wait"
+        crowd = "if ! mkdir {data}/once; then " + loops + "; fi; "
+        self.needs(os.path.exists("/proc/self/schedstat"), "schedstat")
+        self.plan(self.toy(nodes=1, start=crowd + TOY["start"], start_timeout="3s"))
+        self.assertIn("node n1 hardly got a processor", self.sh("causalcheck replay plan.json --times 1", 2))
 
     def test_a_node_that_exits_after_it_has_opened_its_port(self) -> None:
         self.plan(self.toy(nodes=2))

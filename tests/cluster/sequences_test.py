@@ -30,7 +30,7 @@ class Sequences(ClusterTest):
     def test_a_file_gets_its_faults_by_default_and_some_overlap(self) -> None:
         self.needs_namespaces()
         result = self.result(f"fuzz {self.toy(setup='touch {data}/settings')} --seed 1 --runs 3 {QUICK}")
-        self.assertEqual(set(result["faults"]), {"partition", "pause", "crash", "power-loss", "io-error"})
+        self.assertEqual(set(result["faults"]), {"partition", "pause", "crash", "power-loss", "io-error", "shutdown", "slow-disk", "delay", "reset", "truncate"})
         tally = result["long_faults"]
         self.assertGreater(tally["overlapping"], 0)
         self.assertNotIn(0, tally["targets"].values(), tally)

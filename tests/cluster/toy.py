@@ -18,7 +18,7 @@ QUICK = f"--vary none {FIND_ONLY}"
 class ClusterTest(ProgramTest):
     def setUp(self) -> None:
         super().setUp()
-        for name in ("toy_node.py", "toy_adapter.py"):
+        for name in ("toy_node.py", "toy_adapter.py", "toy_table.py"):
             shutil.copy(HERE / name, self.folder)
         shutil.copytree(SOURCE / "libraries/python/causalcheck", self.folder / "causalcheck")
         (self.folder / "tmp").mkdir()

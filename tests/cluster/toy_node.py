@@ -6,6 +6,8 @@ With GAPS it sends numbered datagrams to its peers, and notes in that file from 
 import itertools
 import json
 import os
+import re
+import signal
 import socket
 import socketserver
 import sys
@@ -24,14 +26,14 @@ os.fsync(os.open(data, os.O_RDONLY))
 log.seek(0)
 lines = [line for line in log if line.endswith("]\n") and "\0" not in line]
 values = dict(json.loads(line[line.rindex('["key-'):]) for line in lines if '["key-' in line)
-lock = threading.Lock()
+lock, writes = threading.Lock(), itertools.count()
 if bug == "empties-log":
     log.truncate(0)
 if os.environ.get("VERSION") == "forgets":
     values.clear()
 
 
-def append(key: str, value: str) -> None:
+def append(key: str, value: str | None) -> None:
     line = ("\n" + json.dumps([key, value]) + "\n").encode()
     try:
         if os.write(log.fileno(), line) < len(line):
@@ -43,9 +45,21 @@ def append(key: str, value: str) -> None:
             os._exit(1)
 
 
+def compact_and_exit(*_: object) -> None:
+    with lock:
+        for key in values:
+            append(key, None)
+        os._exit(0)
+
+
 class Handler(socketserver.StreamRequestHandler):
     def handle(self) -> None:
-        key, *value = json.loads(self.rfile.readline())
+        line = self.rfile.readline().decode(errors="replace")
+        if not line.endswith("\n"):
+            if bug != "keeps-partial-upload" or not re.fullmatch(r'\["[^"]*", "\w*', line):
+                return
+            line += '"]'
+        key, *value = json.loads(line)
         if after_restart == "exits-later":
             os._exit(int(os.environ["CODE"]))
         is_loading = after_restart == "loads" and time.monotonic() < started + 0.5
@@ -55,10 +69,14 @@ class Handler(socketserver.StreamRequestHandler):
             with open(os.environ["ACCESS_LOG"], "a") as access:
                 print(key, file=access)
         with lock:
-            if value:
+            if value and bug == "replies-first":
+                values[key] = value[0]
+                self.wfile.write(b"null\n")
+                return append(key, value[0])
+            if value and (bug != "fills-up" or next(writes) < 2000):
                 append(key, value[0])
                 values[key] = value[0]
-            self.wfile.write(json.dumps(values.get(key)).encode() + b"\n")
+            self.wfile.write(json.dumps(values if key == "all" else values.get(key)).encode() + b"\n")
 
 
 def send_beats(beats: socket.socket) -> None:
@@ -86,6 +104,8 @@ if "GAPS" in os.environ:
     udp.bind((ip, int(port)))
     for work in (send_beats, note_gaps):
         threading.Thread(target=work, args=(udp,), daemon=True).start()
+if bug in ("compacts-at-exit", "ignores-sigterm"):
+    signal.signal(signal.SIGTERM, compact_and_exit if bug == "compacts-at-exit" else signal.SIG_IGN)
 print(f"{name} runs as user {os.getuid()}", flush=True)
 socketserver.ThreadingTCPServer.allow_reuse_address = True
 socketserver.ThreadingTCPServer.request_queue_size = 128

@@ -54,6 +54,24 @@ class DiskTest(FolderTest):
         return str(result["violations"][0]["counterexample"])
 
 
+class SlowDisk(DiskTest):
+    # With `behind`, a put waits for its write for only 2 ms.
+    STORE = LOG.replace("os.write(file, line) < len(line)", "write(file, line) < len(line)").replace("def make(env):", """
+import concurrent.futures
+pool = concurrent.futures.ThreadPoolExecutor(1)
+def write(file, line):
+    written = pool.submit(os.write, file, line)
+    return len(line) if "behind" in sys.argv and concurrent.futures.wait([written], 0.002).not_done else written.result()
+def make(env):""").replace("os.close(file)", "pool.submit(os.close, file).result()")
+
+    def test_a_kill_falls_between_a_reply_and_its_write(self) -> None:
+        self.write("log.py", self.STORE)
+        log, flags = f"{sys.executable} -S log.py", "--faults slow-disk,crash --seed 1 --events 30 --jobs 1"
+        self.assertGreater(self.campaign(log, f"{flags} --runs 6", 0)["faults"]["slow-disk"]["hit"], 0)
+        self.campaign(f"{log} behind", f"{flags} --runs 300", 1)
+        self.assertIn("it needs a table", self.sh(f"causalcheck fuzz {shlex.quote('exec:' + engine())} --faults slow-disk", 3))
+
+
 class IoErrors(DiskTest):
     def test_a_linearizable_store_keeps_a_value_that_it_has_shown(self) -> None:
         self.write("log.py", LOG)

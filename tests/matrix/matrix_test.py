@@ -198,8 +198,8 @@ class AfterTheFault(Matrix):
         return ""
 
     def cells(self) -> list[Cell]:
-        # After corruption a store may lose any write, so an empty one is not wrong.
-        columns = [column for column in FAULTS if column.startswith(("folder/", "table/")) and column != "folder/corruption"]
+        # After corruption a store may lose any write, so an empty one is not wrong. A slow disk restarts nothing.
+        columns = [column for column in FAULTS if column.startswith(("folder/", "table/")) and column not in ("folder/corruption", "folder/slow-disk")]
         cells = [cell for cell in chosen_cells(("python",), (*columns,), pairwise=False) if cell.column in columns and cell.expected() == "breaks"]
         if PAIRWISE:  # here the faults take turns
             cells = [cell for cell in cells if (ROWS.index(cell.row) + sorted(columns).index(cell.column) + SEED) % 4 == 0]

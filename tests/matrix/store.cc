@@ -378,9 +378,10 @@ void print_tables() {
   for (std::size_t i = 0; i < kFaultKindCount; ++i) {
     const auto kind = static_cast<FaultKind>(i);
     const char* const host = kFaultsOnlyOfNetworks.contains(kind) ? "network"
-                             : kFaultsOfFolder.contains(kind)     ? "folder"
-                             : kOnlyLongFaults.contains(kind)     ? "cluster"
-                                                                  : "table";
+                             : kFaultsOfFolder.contains(kind) || kind == FaultKind::kSlowDisk
+                                 ? "folder"
+                             : kOnlyLongFaults.contains(kind) ? "cluster"
+                                                              : "table";
     std::cout << '\n' << host << '/' << to_string(kind);
   }
 }

@@ -1,6 +1,7 @@
 causalcheck_add_adapter(
   NAME    cluster
   SOURCES
+    client_proxy.cc client_proxy.h
     cluster_adapter.cc cluster_adapter.h
     cluster_backend.cc cluster_backend.h
     cluster_file.cc cluster_file.h

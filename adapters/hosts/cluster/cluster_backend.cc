@@ -36,6 +36,10 @@ Result<void> ClusterBackend::start(bool watched) {
   Result<void> done = start_program();
   if (done.has_value()) take_declaration();
   if (done.has_value()) done = await_service();
+  uses_proxy_ = std::ranges::any_of(
+                    nodes_->links_of_clients(),
+                    [](const ProxyLink* link) { return link->effects().requests.bytes > 0; }) ||
+                uses_proxy_;
   if (done.has_value() && watched && !data_elsewhere_) done = locate_data(earlier_probe);
   if (done.has_value()) return done;
   program_.reset();
@@ -51,7 +55,7 @@ Result<void> ClusterBackend::start_program() {
   const std::string name = scrub_script(file_.adapter);
   try {
     while (true) {
-      auto started = ExecBackend::start(name, nodes_->adapter_command());
+      auto started = start_adapter();
       if (started.has_value()) {
         program_ = *std::move(started);
         program_->api().declare_disposable();
@@ -65,6 +69,11 @@ Result<void> ClusterBackend::start_program() {
   } catch (const AdapterMisuse& misuse) {
     return Error(ErrorCode::kUnavailable, misuse.what());
   }
+}
+
+Result<std::unique_ptr<ExecBackend>> ClusterBackend::start_adapter() const {
+  return ExecBackend::start(scrub_script(file_.adapter), nodes_->adapter_command(),
+                            {.may_start_slowly = true});
 }
 
 void ClusterBackend::take_declaration() {
@@ -85,17 +94,19 @@ void ClusterBackend::take_declaration() {
   traits_ = program_->failover_traits();
   traits_.failover = file_.failover.value_or(traits_.failover);
   traits_.catch_up = std::max(kShortestCatchUp, 4 * traits_.failover);
-  traits_.kinds = {FaultKind::kCrash, FaultKind::kPause};
+  traits_.kinds = {FaultKind::kCrash, FaultKind::kPause, FaultKind::kShutdown};
   const auto uses_data = [](const std::string& line) { return line.find("{data}") != line.npos; };
   if (std::ranges::all_of(file_.start, uses_data)) {
     why_unwatched_ = nodes_->data(0).why_unwatched();
     if (why_unwatched_.empty())
-      traits_.kinds = traits_.kinds | FaultSet{FaultKind::kPowerLoss, FaultKind::kIoError};
+      traits_.kinds = traits_.kinds |
+                      FaultSet{FaultKind::kPowerLoss, FaultKind::kIoError, FaultKind::kSlowDisk};
   }
   if (!file_.upgrade.empty()) traits_.kinds.insert(FaultKind::kUpgrade);
-  if (!file_.join.empty()) traits_.kinds.insert(FaultKind::kMembership);
-  if (file_.survives_disk_loss) traits_.kinds.insert(FaultKind::kDiskLoss);
-  traits_.cuts_links = why_no_cuts_.empty();
+  const bool has_peers = file_.nodes > 1;
+  if (has_peers && !file_.join.empty()) traits_.kinds.insert(FaultKind::kMembership);
+  if (has_peers && file_.survives_disk_loss) traits_.kinds.insert(FaultKind::kDiskLoss);
+  traits_.cuts_links = has_peers && why_no_cuts_.empty();
   if (traits_.cuts_links) traits_.kinds.insert(FaultKind::kPartition);
   traits_.stops_all = traits_.in_every_run = true;
 }
@@ -201,7 +212,8 @@ Result<void> ClusterBackend::reset(const RunInfo& run) {
   const bool was_disturbed = disturbed_.exchange(false);
   file_system_ = run.power_loss.value_or(file_system_);
   const bool is_watched = nodes_ != nullptr && nodes_->is_watched();
-  const bool needs_watch = run.power_loss || expected_.contains(FaultKind::kIoError);
+  const bool needs_watch = run.power_loss || expected_.contains(FaultKind::kIoError) ||
+                           expected_.contains(FaultKind::kSlowDisk);
   Result<void> ready;
   if (nodes_ == nullptr || is_spent_ || is_upgraded_ || nodes_->died() ||
       (needs_watch && !is_watched)) {
@@ -299,7 +311,12 @@ std::optional<StoreFailure> ClusterBackend::failure() const {
   }
   std::optional<StoreFailure> of_node = failure_ ? failure_ : exit_after_fault();
   if (of_node) has_told_failure_ = true;
-  return of_node || program_ == nullptr ? of_node : program_->failure();
+  if (of_node || program_ == nullptr) return of_node;
+  constexpr std::string_view kStore = "the store crashed";
+  std::optional<StoreFailure> of_adapter = program_->failure();
+  if (of_adapter && of_adapter->text.starts_with(kStore))
+    of_adapter->text.replace(0, kStore.size(), "the adapter's process crashed");
+  return of_adapter;
 }
 
 std::optional<std::string> ClusterBackend::blind_spot() const {
@@ -326,7 +343,7 @@ Time ClusterBackend::recovery_limit() const {
 }
 
 Result<std::unique_ptr<Backend>> ClusterBackend::another_adapter() {
-  auto started = ExecBackend::start(scrub_script(file_.adapter), nodes_->adapter_command());
+  auto started = start_adapter();
   if (started.has_error()) return Error(started.error().code, scrub_secrets(started.error().text));
   return std::unique_ptr<Backend>(*std::move(started));
 }
@@ -351,6 +368,7 @@ FaultPowers ClusterBackend::fault_powers(FaultPowers own) {
   if (!traits_.kinds.contains(FaultKind::kPowerLoss)) own.power = nullptr;
   own.no_partitions = why_no_cuts_;
   own.no_disk_faults = why_unwatched_;
+  if (!uses_proxy_) own.proxied = nullptr;
   if (api_offer_.is_null()) own.api = nullptr;
   if (!why_no_cuts_.empty() || file_.nodes < 2) own.partition = nullptr;
   return own;

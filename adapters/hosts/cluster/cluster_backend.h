@@ -13,6 +13,7 @@
 #include "adapters/hosts/cluster/cluster_file.h"
 #include "adapters/hosts/cluster/cluster_nodes.h"
 #include "adapters/hosts/exec/exec_backend.h"
+#include "harness/faults/proxied.h"
 #include "harness/store/has_blind_spots.h"
 #include "harness/store/offers_api.h"
 #include "harness/store/owns_cluster.h"
@@ -34,6 +35,7 @@ class ClusterBackend final : public Backend,
                              public Pausable,
                              public Partitionable,
                              public FailsOver,
+                             public Proxied,
                              public OffersApi,
                              public LendsFaultPowers {
  public:
@@ -87,6 +89,9 @@ class ClusterBackend final : public Backend,
   [[nodiscard]] Result<std::unique_ptr<Backend>> another_adapter() override;
   [[nodiscard]] std::vector<std::string> addresses() const override;
   [[nodiscard]] bool has_lost_node() const override { return nodes_ != nullptr && nodes_->died(); }
+  [[nodiscard]] std::optional<std::string> starved_node() const override {
+    return nodes_ == nullptr ? std::nullopt : nodes_->starved_node();
+  }
   void replace_at_reset() override { is_spent_ = true; }
   void expect_faults(FaultSet kinds, bool is_replay) override;
   [[nodiscard]] bool allows_copies() const override {
@@ -108,6 +113,10 @@ class ClusterBackend final : public Backend,
   [[nodiscard]] Result<void> heal(std::string_view node) override {
     return end_outage(of_one(FaultKind::kPartition, node));
   }
+  void use_routes(Routes* /*routes*/) override {}
+  [[nodiscard]] std::vector<ProxyLink*> shared_links() override {
+    return nodes_->links_of_clients();
+  }
   [[nodiscard]] FailoverTraits failover_traits() const override { return traits_; }
   [[nodiscard]] Result<std::string> leader() override;
   [[nodiscard]] Result<std::string> leader_within(Time wait) override;
@@ -118,6 +127,7 @@ class ClusterBackend final : public Backend,
 
  private:
   [[nodiscard]] Result<void> start_program();
+  [[nodiscard]] Result<std::unique_ptr<ExecBackend>> start_adapter() const;
   void take_declaration();
   [[nodiscard]] Result<void> await_service();
   [[nodiscard]] Result<void> probe();
@@ -125,6 +135,10 @@ class ClusterBackend final : public Backend,
   [[nodiscard]] Result<bool> probe_changes_data();
   [[nodiscard]] std::optional<std::string> file_beside_data();
   [[nodiscard]] Result<void> locate_data(std::uint64_t earlier_probe);
+  [[nodiscard]] Result<void> kill(const Outage& outage);
+  [[nodiscard]] Result<void> shut_down(const std::string& node);
+  [[nodiscard]] Result<void> restart_in_turn(const Outage& outage);
+  [[nodiscard]] Result<void> slow_disks(const Outage& outage, bool are_slow);
   [[nodiscard]] Result<void> cut_power(const Outage& outage);
   [[nodiscard]] Result<void> restart(const Outage& outage);
   [[nodiscard]] Result<void> fail_file_calls(const Outage& outage);
@@ -155,6 +169,8 @@ class ClusterBackend final : public Backend,
   std::uint64_t served_probe_ = 0;  // the last one that succeeded
   /// Why the data are not in {data}; empty if they are. None before the first watched start.
   std::optional<std::string> data_elsewhere_{};
+  bool uses_proxy_ = false;  // the adapter's connections go through it
+  bool ignores_sigterm_ = false;
   bool is_spent_ = false;
   bool is_upgraded_ = false;
   bool may_be_damaged_ = false;  // its files

@@ -65,7 +65,9 @@ Result<void> ClusterNetwork::build(std::size_t nodes, bool with_user_namespace) 
   // In a container /proc/sys may be read-only, and forwarding be on already.
   const std::string forward =
       "f=/proc/sys/net/ipv4/ip_forward; read -r on <$f; [ $on = 1 ] || echo 1 >$f || exit; ";
-  Result<void> done = configure(spaces_.front(), forward + ip_batch(router));
+  // A client that connects for each call would run out of ports.
+  const std::string reuse = "{ echo 1 >/proc/sys/net/ipv4/tcp_tw_reuse; } 2>/dev/null; ";
+  Result<void> done = configure(spaces_.front(), forward + reuse + ip_batch(router));
   for (std::size_t k = 1; k <= nodes && done.has_value(); ++k) {
     done = configure(
         spaces_[k],
@@ -138,6 +140,25 @@ Result<void> ClusterNetwork::rules(const char* verb, const std::vector<Link>& li
   std::string commands;
   for (const auto& [from, to] : links) {
     commands += fmt::format("rule {} from {} to {} blackhole\n", verb, ip(from), ip(to));
+  }
+  return configure(spaces_.front(), ip_batch(commands));
+}
+
+std::vector<std::string> ClusterNetwork::namespaces_of_clients() const {
+  const std::string folder = "/proc/" + spaces_.front().pid + "/ns/";
+  if (!in_user_namespace_) return {folder + "net"};
+  return {folder + "user", folder + "net"};
+}
+
+// An `ip` or a kernel that cannot route by port refuses the first rule that would divert anything.
+Result<void> ClusterNetwork::divert(const std::vector<Endpoint>& ports) {
+  std::string commands = fmt::format(
+      "addr add 10.77.0.1/32 dev lo\nroute add local 10.77.0.0/16 dev lo src 10.77.0.1 table 100\n"
+      "rule add pref 30000 fwmark {} lookup main\n",
+      kMarkOfProxy);
+  for (const Endpoint& port : ports) {
+    commands += fmt::format("rule add pref 30001 iif lo to {} ipproto 6 dport {} lookup 100\n",
+                            port.host, port.port);
   }
   return configure(spaces_.front(), ip_batch(commands));
 }

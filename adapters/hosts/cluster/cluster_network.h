@@ -10,6 +10,7 @@
 
 #include "adapters/support/servers/programs.h"
 #include "adapters/support/servers/server.h"
+#include "harness/faults/proxy/endpoint.h"
 #include "harness/support/result.h"
 
 namespace causalcheck {
@@ -44,6 +45,13 @@ class ClusterNetwork {
   /// Packets on `links` are dropped silently until `heal` is called with the same. From any thread.
   [[nodiscard]] Result<void> cut(const std::vector<Link>& links) { return rules("add", links); }
   [[nodiscard]] Result<void> heal(const std::vector<Link>& links) { return rules("del", links); }
+
+  /// Sockets with this SO_MARK are not diverted.
+  static constexpr int kMarkOfProxy = 1;
+  /// The files in /proc by which a process joins the clients, in that order. Needs namespaces.
+  [[nodiscard]] std::vector<std::string> namespaces_of_clients() const;
+  /// Delivers the clients' connections to `ports` inside their own namespace.
+  [[nodiscard]] Result<void> divert(const std::vector<Endpoint>& ports);
 
  private:
   struct Namespace {

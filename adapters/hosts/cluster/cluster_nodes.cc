@@ -9,11 +9,14 @@
 #include <chrono>
 #include <filesystem>
 #include <fstream>
+#include <map>
 #include <sstream>
 #include <system_error>
+#include <thread>
 
 #include "adapters/hosts/cluster/run_to_exit.h"
 #include "adapters/hosts/exec/crash_text.h"
+#include "adapters/support/servers/process_tree.h"
 #include "adapters/support/servers/programs.h"
 #include "harness/formats/json/json_text.h"
 #include "harness/run/interrupted.h"
@@ -55,6 +58,23 @@ bool file_holds_text(const std::filesystem::path& file, std::string_view text) {
   std::ifstream(file, std::ios::binary)
       .read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
   return bytes.find(text) != std::string::npos;
+}
+
+using WaitsOfThreads = std::map<pid_t, std::chrono::nanoseconds>;
+
+/// For how long each thread of `processes` has stood in a run queue.
+WaitsOfThreads waits_for_processor(const std::vector<pid_t>& processes) {
+  WaitsOfThreads waits;
+  for (const pid_t process : processes) {
+    const std::string folder = process_tree::threads_folder(process);
+    for (const auto& [thread, status] : process_tree::statuses_in(folder)) {
+      std::istringstream fields(
+          process_tree::content_of(fmt::format("{}{}/schedstat", folder, thread)));
+      if (std::int64_t ran = 0, waited = 0; fields >> ran >> waited)
+        waits[thread] = std::chrono::nanoseconds(waited);
+    }
+  }
+  return waits;
 }
 
 /// The last line of the log, or the panic of a Go program, which stands above its stack trace.
@@ -101,6 +121,8 @@ Result<std::unique_ptr<ClusterNodes>> ClusterNodes::start(const ClusterFile& fil
   // A real cluster was set up long before it loses its power.
   for (std::size_t i = 0; watched && !file.init.empty() && i < file.nodes; ++i)
     nodes->data(i).sync();
+  // Without it, faults of clients act above the adapter, and the summary says so.
+  if (auto proxy = ClientProxy::start(*nodes->network_, places)) nodes->proxy_ = *std::move(proxy);
   return nodes;
 }
 
@@ -256,6 +278,36 @@ std::optional<std::string> ClusterNodes::died() const {
 void ClusterNodes::kill(std::size_t node) {
   const std::lock_guard lock(mutex_);
   if (!has_exited(node)) server(node).take_down();
+}
+
+bool ClusterNodes::shut_down(std::size_t node, Time grace) {
+  constexpr int kExitPollMs = 5;
+  const auto until = std::chrono::steady_clock::now() + grace;
+  std::unique_lock lock(mutex_);
+  if (has_exited(node)) return true;
+  server(node).ask_to_exit();
+  lock.unlock();
+  while (!server(node).processes().empty() && !process_is_interrupted &&
+         std::chrono::steady_clock::now() < until)
+    ::poll(nullptr, 0, kExitPollMs);
+  const bool has_ended = server(node).processes().empty();
+  kill(node);
+  return has_ended;
+}
+
+std::optional<std::string> ClusterNodes::starved_node() const {
+  constexpr std::chrono::milliseconds kSample{500};
+  std::vector<WaitsOfThreads> before;
+  for (const auto& one : set_.servers) before.push_back(waits_for_processor(one->processes()));
+  std::this_thread::sleep_for(kSample);
+  for (std::size_t node = 0; node < before.size(); ++node) {
+    for (const auto& [thread, waited] : waits_for_processor(server(node).processes())) {
+      const auto earlier = before[node].find(thread);
+      if (earlier != before[node].end() && waited - earlier->second > kSample * 4 / 5)
+        return places_[node].name;
+    }
+  }
+  return std::nullopt;
 }
 
 void ClusterNodes::allow_exit(std::size_t node) {

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "adapters/hosts/cluster/client_proxy.h"
 #include "adapters/hosts/cluster/cluster_file.h"
 #include "adapters/hosts/cluster/cluster_network.h"
 #include "adapters/hosts/cluster/plain_path.h"
@@ -64,6 +65,8 @@ class ClusterNodes {
   [[nodiscard]] Result<void> resume(std::size_t node) { return server(node).resume(); }
   /// SIGKILL. A node that has exited is left so, and stays among the `exits`.
   void kill(std::size_t node);
+  /// SIGTERM, and after `grace` SIGKILL. False if that was needed.
+  [[nodiscard]] bool shut_down(std::size_t node, Time grace);
   /// Until its restart, the end of `node` is none of the `exits`.
   void allow_exit(std::size_t node);
   [[nodiscard]] bool is_killed(std::size_t node) const;
@@ -78,6 +81,12 @@ class ClusterNodes {
   [[nodiscard]] Result<void> heal(const std::vector<ClusterNetwork::Link>& links) {
     return network_->heal(links);
   }
+  /// Those of the ClientProxy. None where the machine cannot have one.
+  [[nodiscard]] std::vector<ProxyLink*> links_of_clients() const {
+    return proxy_ == nullptr ? std::vector<ProxyLink*>() : proxy_->links();
+  }
+  /// As in OwnsCluster.
+  [[nodiscard]] std::optional<std::string> starved_node() const;
   /// A node may stop once one of its file calls has failed, so that is none of them.
   [[nodiscard]] std::vector<NodeExit> exits() const;
   /// The first of them, with the end of its log.
@@ -117,6 +126,7 @@ class ClusterNodes {
   const PlainPath plain_;  // to the folder of `set_`
   std::vector<std::unique_ptr<WatchedFolder>> data_{};
   std::unique_ptr<ClusterNetwork> network_{};
+  std::unique_ptr<ClientProxy> proxy_{};  // or null
   std::vector<NodePlace> places_{};
   std::vector<std::int64_t> clean_bytes_{};  // of each log: so many have no report
   mutable std::mutex mutex_{};               // so that no end which we cause is taken for an exit

@@ -83,17 +83,11 @@ Result<void> ClusterBackend::begin_outage(const Outage& outage) {
   if (outage.kind == FaultKind::kUpgrade) return upgrade_in_turn(outage);
   if (outage.kind == FaultKind::kDiskLoss || outage.kind == FaultKind::kMembership)
     return remove_node(outage);
-  // Nodes that are killed together all stand still first, so that none sees the others go.
-  Result<void> paused = for_each_node(outage, [&](const std::string& node) -> Result<void> {
-    // A node that is held inside a synchronous write cannot be stopped, and changes no more files.
-    constexpr std::chrono::milliseconds kWriteWait{100};
-    const bool is_held = outage.kind == FaultKind::kPowerLoss &&
-                         nodes_->data(index_of(node)).hold_synchronous_write(kWriteWait);
-    return is_held ? Result<void>() : nodes_->pause(index_of(node));
-  });
-  if (outage.kind == FaultKind::kPause) return paused;
-  for (const std::string& node : outage.nodes) nodes_->kill(index_of(node));
-  return paused.has_value() && outage.kind == FaultKind::kPowerLoss ? cut_power(outage) : paused;
+  if (outage.kind == FaultKind::kSlowDisk) return slow_disks(outage, true);
+  if (outage.kind == FaultKind::kShutdown) return restart_in_turn(outage);
+  if (outage.kind != FaultKind::kPause) return kill(outage);
+  return for_each_node(outage,
+                       [this](const std::string& node) { return nodes_->pause(index_of(node)); });
 }
 
 Result<void> ClusterBackend::end_outage(const Outage& outage) {
@@ -102,9 +96,76 @@ Result<void> ClusterBackend::end_outage(const Outage& outage) {
   if (outage.kind == FaultKind::kUpgrade) return {};
   if (outage.kind == FaultKind::kDiskLoss || outage.kind == FaultKind::kMembership)
     return bring_back_empty(outage);
+  if (outage.kind == FaultKind::kSlowDisk) return slow_disks(outage, false);
   if (outage.kind != FaultKind::kPause) return restart(outage);
   return for_each_node(outage,
                        [this](const std::string& node) { return nodes_->resume(index_of(node)); });
+}
+
+// Nodes that are killed together all stand still first, so that none sees the others go. One that
+// waits for its disk cannot be stopped, and changes no more files.
+Result<void> ClusterBackend::kill(const Outage& outage) {
+  const bool loses_power = outage.kind == FaultKind::kPowerLoss;
+  Outage slow;
+  const Result<void> paused = for_each_node(outage, [&](const std::string& node) -> Result<void> {
+    constexpr std::chrono::milliseconds kWriteWait{100};
+    WatchedFolder& data = nodes_->data(index_of(node));
+    if (data.is_slow()) {
+      data.freeze();
+      slow.nodes.push_back(node);
+      return {};
+    }
+    return loses_power && data.hold_synchronous_write(kWriteWait) ? Result<void>()
+                                                                  : nodes_->pause(index_of(node));
+  });
+  for (const std::string& node : outage.nodes) nodes_->kill(index_of(node));
+  if (paused.has_value() && loses_power) return cut_power(outage);
+  const Result<void> thawed = for_each_node(slow, [this](const std::string& node) {
+    return nodes_->data(index_of(node)).keep_everything();
+  });
+  return paused.has_error() ? paused : thawed;
+}
+
+Result<void> ClusterBackend::slow_disks(const Outage& outage, bool are_slow) {
+  constexpr std::chrono::milliseconds kDelay{30};
+  for (const std::string& node : outage.nodes)
+    nodes_->data(index_of(node)).slow_down(kDelay, are_slow ? UINT32_MAX : 0);
+  return {};
+}
+
+// A server may owe its data to a clean shutdown, so only a run that has kills anyway is impatient.
+Result<void> ClusterBackend::shut_down(const std::string& node) {
+  constexpr Time kUsualGrace = std::chrono::seconds(10);
+  constexpr FaultSet kKilling{FaultKind::kCrash, FaultKind::kPowerLoss, FaultKind::kUpgrade};
+  const bool may_kill = !(expected_ & kKilling).empty();
+  const Time grace = !may_kill          ? file_.start_timeout
+                     : ignores_sigterm_ ? traits_.failover
+                                        : kUsualGrace;
+  if (nodes_->shut_down(index_of(node), grace) || process_is_interrupted) return {};
+  ignores_sigterm_ = true;
+  const std::string text = fmt::format("{} did not exit within {:g} s of SIGTERM", node,
+                                       std::chrono::duration<double>(grace).count());
+  if (!may_kill)
+    return Error(ErrorCode::kUnavailable,
+                 text + R"(; raise "start_timeout", or add crash to --faults)");
+  const std::lock_guard lock(mutex_);
+  losses_ += fmt::format("{}{}, and was killed", losses_.empty() ? "" : "; ", text);
+  return {};
+}
+
+// The last node stays down until the outage ends.
+Result<void> ClusterBackend::restart_in_turn(const Outage& outage) {
+  {
+    const std::lock_guard lock(mutex_);
+    losses_ = outage.nodes.size() > 1 ? "one after another" : "";
+  }
+  for (const std::string& node : outage.nodes) {
+    Result<void> done = shut_down(node);
+    if (done.has_error() || node == outage.nodes.back()) return done;
+    if (done = restart(of_one(outage.kind, node)); done.has_error()) return done;
+    SteadyRuntime().sleep_until(traits_.failover / 2);
+  }
+  return {};
 }
 
 Result<void> ClusterBackend::fail_file_calls(const Outage& outage) {
@@ -168,6 +229,7 @@ Result<void> ClusterBackend::upgrade_in_turn(const Outage& outage) {
   for (const std::string& node : outage.nodes) {
     Result<void> done = await_replicas();
     if (done.has_value()) done = nodes_->use_new_version(index_of(node));
+    if (done.has_value() && outage.is_graceful) done = shut_down(node);
     if (done.has_error()) return done;
     nodes_->kill(index_of(node));
     if (done = restart(of_one(FaultKind::kCrash, node)); done.has_error()) return done;

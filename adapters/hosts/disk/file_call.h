@@ -68,6 +68,7 @@ struct FileCall {
   int ipc_key = 0;
   /// Since the last call that was reported, a signal has ended a thread's wait for the listener.
   bool follows_interruption = false;
+  bool was_delayed = false;  // the listener has heard of it before
 
   [[nodiscard]] bool opens_to_read() const {
     return kind == Kind::kOpen && (flags & (O_ACCMODE | O_CREAT | O_TRUNC)) == O_RDONLY;

@@ -126,33 +126,59 @@ void FileCallListener::run_jobs() {
 void FileCallListener::listen() {
   while (true) {
     std::array<pollfd, 2> waiting{{{stop_.get(), POLLIN, 0}, {listener_.get(), POLLIN, 0}}};
-    if (::poll(waiting.data(), waiting.size(), -1) < 0) continue;
+    if (::poll(waiting.data(), waiting.size(), answer_delayed()) < 0) continue;
     if (waiting[0].revents != 0 || (waiting[1].revents & POLLHUP) != 0) return;
-    if ((waiting[1].revents & POLLIN) != 0) answer_one();
+    if ((waiting[1].revents & POLLIN) != 0) receive_one();
   }
 }
 
-// ENOENT means here that the caller was killed or interrupted meanwhile.
-void FileCallListener::answer_one() {
+int FileCallListener::answer_delayed() {
+  while (!delayed_.empty()) {
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(
+        delayed_.begin()->first - std::chrono::steady_clock::now());
+    if (left.count() > 0) return static_cast<int>(left.count());
+    auto [id, call] = std::move(delayed_.extract(delayed_.begin()).mapped());
+    call.was_delayed = true;
+    call.follows_interruption = false;
+    if (::ioctl(listener_.get(), SECCOMP_IOCTL_NOTIF_ID_VALID, &id) == 0) {
+      answer(id, call);
+    } else if (!ignores_signals_once_received_) {
+      next_id_ = id;
+    }
+  }
+  return -1;
+}
+
+void FileCallListener::receive_one() {
   seccomp_notif notification{};
   if (::ioctl(listener_.get(), SECCOMP_IOCTL_NOTIF_RECV, &notification) != 0) return;
   FileCall call = file_call_of(notification);
   // The kernel numbers notifications in order, and drops those that a signal withdraws.
   call.follows_interruption = next_id_ && *next_id_ != notification.id;
   next_id_ = notification.id + 1;
+  answer(notification.id, call);
+}
+
+// ENOENT means here that the caller was killed or interrupted meanwhile.
+void FileCallListener::answer(std::uint64_t id, const FileCall& call) {
   Reply reply = handler_(call);
   if (reply.action == Reply::Action::kHold) return;
+  if (reply.action == Reply::Action::kDelay) {
+    delayed_.emplace(std::chrono::steady_clock::now() + std::chrono::milliseconds(reply.result),
+                     std::pair(id, call));
+    return;
+  }
   if (reply.action == Reply::Action::kGive) {
-    reply.result = give_descriptor(listener_.get(), notification.id, reply.result, call.flags);
+    reply.result = give_descriptor(listener_.get(), id, reply.result, call.flags);
   }
   seccomp_notif_resp response{};
-  response.id = notification.id;
+  response.id = id;
   if (reply.action == Reply::Action::kRun) response.flags = SECCOMP_USER_NOTIF_FLAG_CONTINUE;
   if (reply.result < 0) response.error = static_cast<std::int32_t>(reply.result);
   if (reply.result > 0) response.val = reply.result;
   while (::ioctl(listener_.get(), SECCOMP_IOCTL_NOTIF_SEND, &response) != 0) {
     if (errno == EINTR) continue;
-    if (errno == ENOENT && !ignores_signals_once_received_) next_id_ = notification.id;
+    if (errno == ENOENT && !ignores_signals_once_received_) next_id_ = id;
     if (errno != EINVAL || response.flags == 0) return;
     response.flags = 0;
     response.error = -ENOSYS;

@@ -1,13 +1,16 @@
 #pragma once
 
+#include <chrono>
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
 #include <future>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <thread>
+#include <utility>
 
 #include "adapters/hosts/disk/file_call.h"
 #include "harness/support/files/file_descriptor.h"
@@ -25,7 +28,7 @@ namespace causalcheck {
 class FileCallListener {
  public:
   struct Reply {
-    enum class Action : std::uint8_t { kRun, kReturn, kGive, kHold };
+    enum class Action : std::uint8_t { kRun, kReturn, kGive, kHold, kDelay };
     Action action = Action::kRun;
     std::int64_t result = 0;  // of kReturn; an error number is negative
 
@@ -36,6 +39,10 @@ class FileCallListener {
     [[nodiscard]] static Reply giving(int file) { return {Action::kGive, file}; }
     /// The thread waits until it is killed.
     [[nodiscard]] static Reply hold() { return {Action::kHold}; }
+    /// The handler hears of the call again after `delay`, unless its thread has been killed.
+    [[nodiscard]] static Reply after(std::chrono::milliseconds delay) {
+      return {Action::kDelay, delay.count()};
+    }
   };
   /// Called from a thread of this object, for one call at a time.
   using Handler = std::function<Reply(const FileCall&)>;
@@ -62,14 +69,19 @@ class FileCallListener {
   explicit FileCallListener(Handler handler);
   void run_jobs();
   void listen();
-  void answer_one();
+  void receive_one();
+  void answer(std::uint64_t id, const FileCall& call);
+  /// Returns the milliseconds until the next one is due, or -1.
+  int answer_delayed();
 
   const Handler handler_;
   FileDescriptor listener_{};
   FileDescriptor stop_{};
   bool ignores_signals_once_received_ = false;
   std::optional<std::uint64_t> next_id_{};  // of a notification
-  std::mutex launching_{};                  // one job at a time
+  std::multimap<std::chrono::steady_clock::time_point, std::pair<std::uint64_t, FileCall>>
+      delayed_{};
+  std::mutex launching_{};  // one job at a time
   std::mutex mutex_{};
   std::condition_variable news_{};
   std::packaged_task<void()> job_{};  // guarded by `mutex_`, like `ends_`

@@ -65,6 +65,7 @@ Result<void> WatchedCalls::end_processes() {
   if (has_unwatched) processes.search(path);
   if (const Result<void> ended = processes.end(); ended.has_error()) return ended;
   is_frozen = has_unwatched = writes_synchronously = has_failed_call = false;
+  slow_calls = 0;
   errors.heal();
   write_backs_ = {};
   const std::optional<HeldWrite> held = std::exchange(held_write, std::nullopt);
@@ -122,7 +123,7 @@ WatchedCalls::Reply WatchedCalls::on_call(const FileCall& call, bool watches_rea
     case Kind::kSyncEverything:
       return sync_everything(call);
     case Kind::kSyncMapping:
-      return on_mapping(call);
+      return delays(call) ? Reply::after(delay) : on_mapping(call);
     default:
       return call.paths.empty() ? on_descriptor(call) : on_path(call);
   }
@@ -181,6 +182,8 @@ WatchedCalls::Reply WatchedCalls::on_descriptor(const FileCall& call) {
   if (!S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode)) return Reply::run();
   disk->catch_up(call.thread);
   const DiskModel::NodePointer node = disk->find(status);
+  if (node != nullptr && (call.kind == Kind::kWrite || is_sync(call.kind)) && delays(call))
+    return Reply::after(delay);
   const auto size = static_cast<std::uint64_t>(status.st_size);
   switch (call.kind) {
     case Kind::kWrite:
@@ -431,6 +434,12 @@ DiskModel::NodePointer WatchedCalls::open_mapped(pid_t thread,
 
 void WatchedCalls::cannot_inspect() {
   disk->note_blind_spot("the open files of the store's process may not be inspected");
+}
+
+bool WatchedCalls::delays(const FileCall& call) {
+  if (slow_calls == 0 || call.was_delayed) return false;
+  --slow_calls;
+  return true;
 }
 
 /// Counts a call that changes or syncs the folder. False if it is not to run.

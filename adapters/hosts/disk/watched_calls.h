@@ -2,6 +2,7 @@
 
 #include <sys/stat.h>
 
+#include <chrono>
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
@@ -68,6 +69,8 @@ class WatchedCalls {
   std::optional<HeldWrite> held_write{};
   std::future<void> killing{};
   bool is_frozen = false;
+  std::chrono::milliseconds delay{};  // of each of the next writes and syncs
+  std::uint32_t slow_calls = 0;       // how many those are
   IoErrors errors{};
   bool has_failed_call = false;  // of the processes that there are now
   WatchedFolder::Observer observer{};
@@ -104,6 +107,8 @@ class WatchedCalls {
                                                    const TracedThread::MappedRange& range,
                                                    bool began_inside);
   void cannot_inspect();
+  /// Counts `call`, which writes or syncs, if it has to wait for a slow disk.
+  [[nodiscard]] bool delays(const FileCall& call);
   [[nodiscard]] bool admit(const FileCall& call, const std::string& target,
                            const DiskModel::Tearable* tearable = nullptr);
   [[nodiscard]] bool reaches_point(const FileCall& call, std::uint32_t counts_as);

@@ -76,6 +76,17 @@ bool WatchedFolder::watches_launches() const {
 
 void WatchedFolder::watch_reads(bool watches) { impl_->watch_reads(watches); }
 
+void WatchedFolder::slow_down(std::chrono::milliseconds delay, std::uint32_t calls) {
+  const std::lock_guard lock(impl_->mutex);
+  impl_->delay = delay;
+  impl_->slow_calls = calls;
+}
+
+bool WatchedFolder::is_slow() const {
+  const std::lock_guard lock(impl_->mutex);
+  return impl_->slow_calls > 0;
+}
+
 void WatchedFolder::fail_calls(const IoError& error) {
   const std::lock_guard lock(impl_->mutex);
   impl_->errors.aim(error);

@@ -81,6 +81,11 @@ class WatchedFolder {
   /// all later calls. If that happened, the caller kills the store, and `lose_power` can tear it.
   [[nodiscard]] bool hold_synchronous_write(std::chrono::nanoseconds limit);
 
+  /// Holds each of the next `calls` writes and syncs for `delay`, while the processes live. A
+  /// thread cannot be stopped meanwhile, only killed.
+  void slow_down(std::chrono::milliseconds delay, std::uint32_t calls);
+  [[nodiscard]] bool is_slow() const;
+
   /// Makes later file calls fail, until `end_errors` or the end of the processes.
   void fail_calls(const IoError& error);
   void end_errors();

@@ -319,7 +319,7 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
   }
   mine->second.sent = true;
   const auto done = [&] { return mine->second.answered || mine->second.lost; };
-  if (lines_ == 0 && !adapter_is_debugged) {
+  if (lines_ == 0 && !adapter_is_debugged && !setup().may_start_slowly) {
     read_until(lock, std::min(deadline, Clock::now() + kQuietStart), done);
     if (!done() && alive_ && Clock::now() < deadline) {
       const auto left = std::chrono::ceil<std::chrono::seconds>(deadline - Clock::now());

@@ -29,6 +29,7 @@ struct ChildSetup {
   std::set<std::string> earlier_ipc_objects{};    // of the machine, before the first child
   /// If set, the child is a test, and its exit status after `stop` is its runner's verdict.
   std::shared_ptr<RunnerReport> runner{};
+  bool may_start_slowly = false;  // it waits for servers, so its silence needs no warning
 };
 
 /// How a child ended.

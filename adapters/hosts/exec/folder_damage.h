@@ -25,6 +25,9 @@ class FolderDamage : public FolderCuts, protected DiskFaults {
   [[nodiscard]] bool may_exit() const override { return is_suspect(); }
   [[nodiscard]] bool begin_call() override { return intact_.has_value(); }
   [[nodiscard]] bool end_call(bool has_failed) override;
+  void slow_down(std::chrono::milliseconds delay, std::uint32_t calls) override {
+    watched_folder().slow_down(delay, calls);
+  }
   void aim_error(Runtime& runtime) override;
   [[nodiscard]] std::string take_failed_calls() override {
     return std::exchange(earlier_errors_, {}) + watched_folder().take_failed_calls();

@@ -101,6 +101,17 @@ void Server::take_down() {
   kill();
 }
 
+void Server::ask_to_exit() {
+  taken_down_ = true;
+  static_cast<void>(supervisor_->ask("terminate"));
+}
+
+std::vector<pid_t> Server::processes() const {
+  const Result<std::string> answer = supervisor_->ask("processes");
+  std::istringstream ids(answer.has_value() ? *answer : "");
+  return {std::istream_iterator<pid_t>(ids), {}};
+}
+
 Result<void> Server::pause() { return nothing_of(supervisor_->ask("pause")); }
 
 Result<void> Server::resume() { return nothing_of(supervisor_->ask("resume")); }

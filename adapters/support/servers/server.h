@@ -47,6 +47,10 @@ class Server {
   void take_down();
   /// Likewise, but the server goes on until it exits by itself.
   void allow_exit() { taken_down_ = true; }
+  /// Likewise, and SIGTERM to all of it, as a service manager sends it.
+  void ask_to_exit();
+  /// The one that was started and its descendants, as far as they are left.
+  [[nodiscard]] std::vector<pid_t> processes() const;
   [[nodiscard]] bool is_taken_down() const { return taken_down_; }
   /// After `kill`, or when it ended by itself. Its log is appended to. Errors: as of `start`.
   [[nodiscard]] Result<void> start_again(const Ready& ready, std::chrono::milliseconds limit);

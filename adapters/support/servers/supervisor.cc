@@ -11,6 +11,7 @@
 #include <array>
 #include <cerrno>
 #include <cstdlib>
+#include <cstring>
 #include <optional>
 #include <string>
 #include <system_error>
@@ -100,22 +101,41 @@ Supervisor::~Supervisor() {
   process_->wait_until(until);
 }
 
-bool Supervisor::receive(std::string& bytes, Clock::time_point until) const {
+bool Supervisor::receive(std::string& bytes, Clock::time_point until, int* passed) const {
   while (true) {
     pollfd waiting{socket_, POLLIN, 0};
     const int ready = ::poll(&waiting, 1, milliseconds_until(until));
     if (ready == 0 && Clock::now() >= until) return false;
     if (ready <= 0) continue;
     std::array<char, 512> some{};
-    const ssize_t got = ::recv(socket_, some.data(), some.size(), MSG_DONTWAIT);
+    iovec room{some.data(), some.size()};
+    alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> control{};
+    msghdr message{};
+    message.msg_iov = &room;
+    message.msg_iovlen = 1;
+    message.msg_control = control.data();
+    message.msg_controllen = passed == nullptr ? 0 : control.size();
+    const ssize_t got = ::recvmsg(socket_, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
     if (got < 0 && (errno == EINTR || errno == EAGAIN)) continue;
     if (got <= 0) return false;
+    if (const cmsghdr* const header = CMSG_FIRSTHDR(&message);
+        header != nullptr && passed != nullptr)
+      std::memcpy(passed, CMSG_DATA(header), sizeof *passed);
     bytes.append(some.data(), static_cast<std::size_t>(got));
     return true;
   }
 }
 
-Result<std::string> Supervisor::ask(std::string_view command) {
+Result<std::string> Supervisor::ask(std::string_view command) { return ask(command, nullptr); }
+
+Result<int> Supervisor::make_socket() {
+  int passed = -1;
+  if (const Result<std::string> answer = ask("socket", &passed); !answer) return answer.error();
+  if (passed < 0) return Error(ErrorCode::kUnavailable, reason(EMFILE));
+  return passed;
+}
+
+Result<std::string> Supervisor::ask(std::string_view command, int* passed) {
   const auto failed = [](std::string why) {
     return Error(ErrorCode::kUnavailable, std::move(why));
   };
@@ -127,7 +147,7 @@ Result<std::string> Supervisor::ask(std::string_view command) {
   std::string answer;
   const Clock::time_point until = Clock::now() + kAnswerLimit;
   while (!answer.ends_with('\n')) {
-    if (receive(answer, until)) continue;
+    if (receive(answer, until, passed)) continue;
     return failed(fmt::format("the supervisor did not answer to '{}'", command));
   }
   answer.pop_back();

@@ -36,6 +36,9 @@ class Supervisor {
   /// text after "error", or when the supervisor is gone or silent.
   [[nodiscard]] Result<std::string> ask(std::string_view command);
 
+  /// A new TCP socket in its network namespace, which the caller closes. Errors: as of `ask`.
+  [[nodiscard]] Result<int> make_socket();
+
   /// From here on `path`, absolute, is unmounted at the end, and its loop device detached. Before
   /// the mount is made rather than after: what is not mounted costs nothing.
   [[nodiscard]] Result<void> guard_mount(const std::filesystem::path& path);
@@ -47,8 +50,11 @@ class Supervisor {
 
  private:
   Supervisor(int socket, std::unique_ptr<ChildProcess> process);
-  /// What comes within the time; false: the end, or too late.
-  bool receive(std::string& bytes, std::chrono::steady_clock::time_point until) const;
+  [[nodiscard]] Result<std::string> ask(std::string_view command, int* passed);
+  /// What comes within the time; false: the end, or too late. `passed`, if not null, gets the
+  /// descriptor that comes with it.
+  bool receive(std::string& bytes, std::chrono::steady_clock::time_point until,
+               int* passed = nullptr) const;
 
   const int socket_;
   const std::unique_ptr<ChildProcess> process_;

@@ -10,11 +10,15 @@
 //   start           runs PROGRAM in FOLDER as USER ("": as we are; "#N": a bare number), its output
 //                   appended to LOG; "ok PID"
 //   kill            SIGKILL to it and all below it, at one moment; answers when none is left
+//   terminate       SIGTERM to them
+//   processes       "ok PID...", with those that are left
 //   pause, resume   SIGSTOP and SIGCONT to them; after a pause each of their threads stands still
 //   alive           "ok alive", or "ok ended with exit code N" or the like
 //   mount PATH      from here on PATH is unmounted at the end; forget PATH: no more
 //   folder PATTERN  makes a folder, PATTERN ending in XXXXXX as for mkdtemp; "ok PATH". It goes at
 //                   the end, after all else, with all that is in it
+//   enter PATH      joins the namespace at PATH, such as /proc/PID/ns/net
+//   socket          "ok", with a new TCP socket as ancillary data
 //
 // Whatever a server starts stays below this process (PR_SET_CHILD_SUBREAPER), also when it begins a
 // session of its own, as the processes of PostgreSQL do: "none is left" is what waitpid says.
@@ -23,6 +27,7 @@
 #include <linux/loop.h>
 #include <poll.h>
 #include <pwd.h>
+#include <sched.h>
 #include <signal.h>
 #include <sys/ioctl.h>
 #include <sys/mount.h>
@@ -161,6 +166,21 @@ void remove(const Folder& folder) {
   }
 }
 
+std::string list_processes(int signal) {
+  std::string said = "ok";
+  for (const pid_t pid : process_tree::members(::getpid())) {
+    if (::kill(pid, signal) == 0) said += ' ' + std::to_string(pid);
+  }
+  return said;
+}
+
+std::string enter_namespace(const std::string& path) {
+  const int space = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  const std::string said = space >= 0 && ::setns(space, 0) == 0 ? "ok" : "error " + reason(errno);
+  if (space >= 0) ::close(space);
+  return said;
+}
+
 class Supervisor {
  public:
   explicit Supervisor(std::vector<std::string> words) : words_(std::move(words)) {}
@@ -172,6 +192,9 @@ class Supervisor {
     const std::string operand = blank == std::string::npos ? "" : command.substr(blank + 1);
     if (verb == "start") return start();
     if (verb == "kill") return kill_all();
+    if (verb == "terminate" || verb == "processes")
+      return list_processes(verb == "terminate" ? SIGTERM : 0);
+    if (verb == "enter") return enter_namespace(operand);
     if (verb == "pause" || verb == "resume") return pause(verb == "pause");
     if (verb == "alive") return "ok " + state_;
     if (verb == "mount" && operand.starts_with('/')) {
@@ -359,6 +382,34 @@ bool send_all(std::string_view bytes) {
   return true;
 }
 
+bool send_socket() {
+  const int made = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (made < 0) return send_all("error " + reason(errno) + "\n");
+  std::string said = "ok\n";
+  iovec bytes{said.data(), said.size()};
+  alignas(cmsghdr) char room[CMSG_SPACE(sizeof made)]{};
+  msghdr message{};
+  message.msg_iov = &bytes;
+  message.msg_iovlen = 1;
+  message.msg_control = room;
+  message.msg_controllen = sizeof room;
+  cmsghdr& header = *CMSG_FIRSTHDR(&message);
+  header.cmsg_len = CMSG_LEN(sizeof made);
+  header.cmsg_level = SOL_SOCKET;
+  header.cmsg_type = SCM_RIGHTS;
+  std::memcpy(CMSG_DATA(&header), &made, sizeof made);
+  const bool is_sent = ::sendmsg(kControl, &message, MSG_NOSIGNAL) > 0;
+  ::close(made);
+  return is_sent;
+}
+
+bool send_answer(Supervisor& supervisor, const std::string& command) {
+  if (command == "socket") return send_socket();
+  std::string answer = supervisor.answer(command);
+  std::replace(answer.begin(), answer.end(), '\n', ' ');
+  return send_all(answer + "\n");
+}
+
 /// Until the socket ends, or somebody asks us to end.
 void serve(Supervisor& supervisor, int signals) {
   std::string pending;
@@ -378,10 +429,8 @@ void serve(Supervisor& supervisor, int signals) {
     if (got <= 0) return;
     pending.append(bytes, static_cast<std::size_t>(got));
     for (std::size_t end = pending.find('\n'); end != std::string::npos; end = pending.find('\n')) {
-      std::string answer = supervisor.answer(pending.substr(0, end));
-      std::replace(answer.begin(), answer.end(), '\n', ' ');
+      if (!send_answer(supervisor, pending.substr(0, end))) return;
       pending.erase(0, end + 1);
-      if (!send_all(answer + "\n")) return;
     }
   }
 }

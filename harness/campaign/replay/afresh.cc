@@ -1,9 +1,11 @@
 #include "harness/campaign/replay/afresh.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <memory>
 #include <set>
 #include <string>
+#include <system_error>
 #include <utility>
 
 #include "checker/checker.h"
@@ -12,6 +14,8 @@
 #include "harness/campaign/replay/watched_runner.h"
 #include "harness/shrink/replay/classes.h"
 #include "harness/store/backend_powers.h"
+#include "harness/store/owns_cluster.h"
+#include "harness/store/server_logs.h"
 #include "harness/store/speaks_exec.h"
 #include "harness/workload/plan/plan_file.h"
 
@@ -24,9 +28,11 @@ constexpr std::chrono::seconds kReplayTime{5};
 constexpr int kRareReplayTimes = 4;
 
 // A run fails if it shows one of `classes`: on threads, chance decides among those of one cause.
+// `artifact`, unless it is empty or has some, gets a cluster's logs of the first such run.
 Attempt<FreshReplays> replay_on_new_backend(const CampaignOptions& options, const Plan& plan,
                                             const History* recorded,
-                                            const std::set<std::string>& classes) {
+                                            const std::set<std::string>& classes,
+                                            const std::string& artifact = {}) {
   Result<std::unique_ptr<Backend>> backend = options.make_backend();
   if (!backend) return Refusal::because(backend.error().text);
   const bool has_no_past =
@@ -34,6 +40,11 @@ Attempt<FreshReplays> replay_on_new_backend(const CampaignOptions& options, cons
   if (auto* const program = dynamic_cast<SpeaksExec*>(backend->get())) {
     program->expect(SpeaksExec::Expected::kError);
   }
+  std::error_code unreadable;
+  const bool keeps_logs = dynamic_cast<OwnsCluster*>(backend->get()) != nullptr &&
+                          !artifact.empty() &&
+                          !std::filesystem::exists(artifact + "/servers", unreadable);
+  const OwnsServers* const servers = powers_of(**backend).servers;
   WatchedRunner fresh(*std::move(backend), options, "again");
   const auto began = std::chrono::steady_clock::now();
   Simulated* const simulation = fresh.runner().simulation();
@@ -54,7 +65,9 @@ Attempt<FreshReplays> replay_on_new_backend(const CampaignOptions& options, cons
     if (replays.tries == 0) came.at_once = fails;
     came.by_chance = came.by_chance || (!fails && replays.fails > 0);
     ++replays.tries;
-    if (fails) ++replays.fails;
+    if (!fails || ++replays.fails > 1 || !keeps_logs) continue;
+    if (const auto kept = write_server_logs(artifact, servers->server_logs()); !kept)
+      return kept.error();
   }
   if (simulation != nullptr) came.steps = simulation->steps();
   return came;
@@ -84,7 +97,7 @@ Attempt<FreshReplays> replay_from_files(const CampaignOptions& options, const st
   as_saved.settings = how.settings;
   // A copy of the maker would start with a copy of its state.
   as_saved.make_backend = [&options] { return options.make_backend(); };
-  return replay_on_new_backend(as_saved, saved->plan, saved->calls(), classes);
+  return replay_on_new_backend(as_saved, saved->plan, saved->calls(), classes, folder);
 }
 
 FreshSeeds run_afresh(const CampaignOptions& options, const SeedRange& seeds, std::string_view kind,

@@ -32,7 +32,7 @@ CAUSALCHECK_STORED(PlanOptions, 10, backend, clients, topics, events, pipeline, 
                    deletes, environment, strategy, variety, file_system, long_faults);
 CAUSALCHECK_STORED(Variety, 0, keys, sizes, values, bursts, events, keys_apart, converges);
 CAUSALCHECK_STORED(LongFaultOptions, 0, one_in, asked, kinds, failover_ms, cuts_links, stops_all,
-                   checks_replicas, in_sequence);
+                   checks_replicas, in_sequence, nodes);
 CAUSALCHECK_STORED(LongFaultTally, 0, faults, at_leader, leader_known, leader_changes, longest,
                    overlapping, targets);
 CAUSALCHECK_STORED(Workload, 13, answer_permille, delete_permille, only_read, only_write,

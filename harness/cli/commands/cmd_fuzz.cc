@@ -162,6 +162,7 @@ class FirstWords {
 void run_with_progress(CampaignOptions options, const Tested& tested, Logbook& logbook,
                        FuzzOutcome& outcome) {
   ProgressLine progress;
+  if (options.plan.long_faults.in_sequence) progress.fill_silences();
   options.progress = [&](const CampaignProgress& p) {
     progress.show(p);
     logbook.sample(p);

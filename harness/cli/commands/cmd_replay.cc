@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -28,6 +29,7 @@
 #include "harness/cli/print/json/campaign_json.h"
 #include "harness/cli/print/json/report_json.h"
 #include "harness/cli/print/replay_text.h"
+#include "harness/cli/progress.h"
 #include "harness/report/html_report.h"
 #include "harness/report/summary/step_text.h"
 #include "harness/report/summary/workload_notes.h"
@@ -37,6 +39,7 @@
 #include "harness/shrink/replay/classes.h"
 #include "harness/shrink/replay/delays.h"
 #include "harness/store/backend_powers.h"
+#include "harness/store/owns_cluster.h"
 #include "harness/store/reports_crashes.h"
 #include "harness/store/server_logs.h"
 #include "harness/store/speaks_exec.h"
@@ -179,7 +182,8 @@ ExitCode run_replay(const ReplayArguments& a) {
   const RunnerOptions options = recorded->checked_alike({.settings = judging->settings,
                                                          .grounding = judging->grounding,
                                                          .instance = "replay",
-                                                         .asked = asked},
+                                                         .asked = asked,
+                                                         .stop = &interrupt.requested()},
                                                         judging->settings);
   Backend& store = **backend;
   Runner runner(*std::move(backend), options);
@@ -225,17 +229,27 @@ ExitCode run_replay(const ReplayArguments& a) {
   Worth best = Worth::kNothing;
   Shown shown;
   ReplayPass pass(recorded->file ? &recorded->file->history : nullptr);
+  std::optional<ProgressLine> progress;
+  if (dynamic_cast<const OwnsCluster*>(&store) != nullptr && !a.debug)
+    progress.emplace().fill_silences();
   for (; tally.tries < times && !runner.abandoned(); ++tally.tries) {
+    if (progress)
+      progress->show_replay(tally.tries + 1, times, tally.same_violation + tally.other_violation);
+    RunResult made;
+    if (tally.tries == 0 || !interrupt.requested())
+      made = run_again(runner, recorded->plan, recorded->calls());
+    // A run that was cut short says nothing.
     if (tally.tries > 0 && interrupt.requested()) {
       tally.cut_short = interrupted_by();
       break;
     }
-    RunResult made = run_again(runner, recorded->plan, recorded->calls());
-    if (made.failure && interrupt.requested()) {
+    if ((made.failure || progress) && interrupt.requested()) {
+      progress.reset();
       return refuse_recorded_backend(a, spec, std::string(interrupted_by()),
                                      exit_code_of_interrupt());
     }
     if (made.failure) {
+      progress.reset();
       return refuse_recorded_backend(a, spec, made.failure->text, exit_code_of(*made.failure));
     }
     pass.add(made, runner.history());
@@ -272,6 +286,7 @@ ExitCode run_replay(const ReplayArguments& a) {
       shown.text.insert(0, "  " + tally.problem + '\n');
     }
   }
+  progress.reset();
   pass_on(shown, a.verbose);
   print(a.json ? replay_to_json(std::move(shown.json), tally)
                : replay_to_text(tally) + shown.text + shown.last_line);

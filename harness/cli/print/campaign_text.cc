@@ -82,8 +82,11 @@ std::string holds_text(const HoldTally& holds) {
   return text;
 }
 
-std::string long_fault_line(const LongFaultTally& tally) {
+std::string long_fault_line(const CampaignSummary& summary) {
+  const LongFaultTally& tally = summary.long_faults;
   if (tally.faults == 0) return {};
+  if (!summary.reach.fails_over)
+    return fmt::format("  {:<20} {}\n", "long faults", grouped(tally.faults));
   return fmt::format(
       "  {:<20} {}, {} of them at the leader{}, the longest {:.1f} s; {}\n", "long faults",
       grouped(tally.faults), grouped(tally.at_leader),
@@ -112,7 +115,7 @@ std::string fault_lines(const CampaignSummary& s) {
         counted(tally.runs_armed, "run"), times(tally.fired), times(tally.hit),
         100 * per_run(tally.runs_hit, s));
   }
-  text += long_fault_line(s.long_faults) + crash_lines(s);
+  text += long_fault_line(s) + crash_lines(s);
   return text.empty() ? text : "\n  faults\n" + text;
 }
 
@@ -274,7 +277,7 @@ std::string brief_lines(const CampaignSummary& s) {
     const std::string why = s.why_not(id);
     if (!why.empty() && !goes_without_saying(why)) unclaimed.push_back(id);
   }
-  std::string text = checked_lines(s) + message_line(s.coverage) + long_fault_line(s.long_faults) +
+  std::string text = checked_lines(s) + message_line(s.coverage) + long_fault_line(s) +
                      method_lines(s) + call_error_lines(s) + latency_lines(s, true);
   if (s.holds.stalled > 0) text += holds_text(s.holds);
   if (!unclaimed.empty()) text += fmt::format("  {:<20} {}\n", "not checked", listed(unclaimed));
@@ -474,8 +477,8 @@ std::string campaign_to_text(const CampaignOptions& options, const CampaignResul
     const bool has_stopped = options.on_violation == OnViolation::kStop && !result.interrupted &&
                              result.found.front().plan.program.empty();
     if (has_stopped) text.insert(text.size() - 1, "; --keep-going looks for other failures");
-    return text + documented_lines(result) + known_lines(result, options.known_file) +
-           std::string(more_rows) + problem_lines(result);
+    return text + long_fault_line(s) + documented_lines(result) +
+           known_lines(result, options.known_file) + std::string(more_rows) + problem_lines(result);
   }
   for (const auto* const findings : {&result.found, &result.errors}) {
     if (!verbose || findings->empty()) continue;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
 
 #include "harness/faults/proxy/tcp_link.h"
@@ -52,7 +53,9 @@ void Connection::connect(std::size_t index) {
   error_code ignored;  // of the socket of an attempt that failed
   server.close(ignored);
   const tcp::endpoint& address = link_.addresses()[index];
-  server.async_connect(address, [self = shared_from_this(), index](const error_code& error) {
+  error_code unopened;
+  link_.shared().open(server, address.protocol(), unopened);
+  const auto on_connected = [self = shared_from_this(), index](const error_code& error) {
     const std::lock_guard lock(self->link_.shared().mutex);
     if (self->ended_) return;
     if (error && index + 1 < self->link_.addresses().size()) return self->connect(index + 1);
@@ -66,7 +69,9 @@ void Connection::connect(std::size_t index) {
     error_code also_ignored;
     self->side(Direction::kAnswers).from.set_option(tcp::no_delay(true), also_ignored);
     for (const Direction direction : kDirections) self->read(direction);
-  });
+  };
+  if (!unopened) return server.async_connect(address, on_connected);
+  asio::post(link_.shared().io, [on_connected, unopened] { on_connected(unopened); });
 }
 
 void Connection::treat(Direction direction, const StreamFault& fault) {

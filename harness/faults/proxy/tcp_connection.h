@@ -30,12 +30,18 @@ inline Endpoint endpoint_of(const tcp::endpoint& at) {
 
 /// What all links share: the lock that every handler and every call from outside takes.
 struct Shared {
-  explicit Shared(TcpProxy::OnConnection told) : on_connection(std::move(told)) {}
+  explicit Shared(TcpProxy::OnConnection told, TcpProxy::MakeSocket maker = {})
+      : on_connection(std::move(told)), make_socket(std::move(maker)) {}
   std::mutex mutex{};
   asio::io_context io{1};
   const TcpProxy::OnConnection on_connection;
+  const TcpProxy::MakeSocket make_socket;
   const Clock::time_point began = Clock::now();
 
+  template <class Socket>
+  void open(Socket& socket, const tcp& protocol, error_code& error) const {
+    make_socket ? socket.assign(protocol, make_socket(), error) : socket.open(protocol, error);
+  }
   [[nodiscard]] Time now() const { return Clock::now() - began; }
 };
 

@@ -13,7 +13,7 @@ constexpr std::chrono::milliseconds kAcceptPause{50};
 
 Result<void> TcpLink::listen(const tcp::endpoint& at) {
   error_code error;
-  place_.open(at.protocol(), error);
+  shared_.open(place_, at.protocol(), error);
   if (!error) place_.set_option(tcp::acceptor::reuse_address(true), error);
   if (!error) place_.bind(at, error);
   if (!error) at_ = place_.local_endpoint(error);
@@ -27,7 +27,7 @@ Result<void> TcpLink::listen(const tcp::endpoint& at) {
 
 Result<void> TcpLink::open_acceptor() {
   error_code error;
-  acceptor_.open(at_.protocol(), error);
+  shared_.open(acceptor_, at_.protocol(), error);
   if (!error) acceptor_.set_option(tcp::acceptor::reuse_address(true), error);
   if (!error) acceptor_.bind(at_, error);
   if (!error) acceptor_.listen(asio::socket_base::max_listen_connections, error);

@@ -42,8 +42,10 @@ Result<std::vector<tcp::endpoint>> resolve(asio::io_context& io, const Endpoint&
 
 class TcpProxy::Impl {
  public:
-  Impl(std::uint64_t seed, OnConnection on_connection)
-      : seed_(seed), shared_(std::move(on_connection)), thread_([this] { work(); }) {}
+  Impl(std::uint64_t seed, OnConnection on_connection, MakeSocket make_socket = {})
+      : seed_(seed),
+        shared_(std::move(on_connection), std::move(make_socket)),
+        thread_([this] { work(); }) {}
 
   ~Impl() {
     {
@@ -92,6 +94,8 @@ class TcpProxy::Impl {
 
 TcpProxy::TcpProxy(std::uint64_t seed, OnConnection on_connection)
     : impl_(std::make_unique<Impl>(seed, std::move(on_connection))) {}
+TcpProxy::TcpProxy(MakeSocket make_socket)
+    : impl_(std::make_unique<Impl>(0, OnConnection(), std::move(make_socket))) {}
 TcpProxy::~TcpProxy() = default;
 
 Result<ProxyLink*> TcpProxy::add(const Endpoint& listen, const Endpoint& to) {

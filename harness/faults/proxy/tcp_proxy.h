@@ -77,7 +77,12 @@ class TcpProxy {
   /// call which ends it. Must not call back.
   using OnConnection = std::function<void(const ProxyLink& link, const ConnectionRecord&)>;
 
+  /// Returns a new TCP socket of IPv4, or -1. Called in the proxy's thread, and in that of `add`.
+  using MakeSocket = std::function<int()>;
+
   explicit TcpProxy(std::uint64_t seed = 0, OnConnection on_connection = {});
+  /// A proxy whose sockets are those of another network namespace.
+  explicit TcpProxy(MakeSocket make_socket);
   ~TcpProxy();
   TcpProxy(const TcpProxy&) = delete;
   TcpProxy& operator=(const TcpProxy&) = delete;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "harness/faults/proxy/effects_text.h"
@@ -62,9 +63,32 @@ Result<Endpoint> ClientLinks::route(std::string_view client, const Endpoint& ser
   return link->listens_on();
 }
 
+void ClientLinks::share(const std::vector<ProxyLink*>& links) {
+  const std::lock_guard lock(mutex_);
+  is_shared_ = !links.empty();
+  clients_.erase("");
+  for (ProxyLink* const link : links) clients_[""].links[link->leads_to()] = link;
+}
+
+// Other calls and heartbeats only add bytes.
+void ClientLinks::note_answered(const Request& request) {
+  const std::uint64_t sent = effects({}).requests.bytes - request.bytes_before;
+  if (sent <= request.value_bytes) return;
+  const std::lock_guard lock(mutex_);
+  std::uint64_t& least = overheads_.try_emplace(request.method, UINT64_MAX).first->second;
+  least = std::min(least, sent - request.value_bytes);
+}
+
+std::uint64_t ClientLinks::expected_bytes(const Request& request) {
+  constexpr std::uint64_t kUsualOverhead = 32;
+  const std::lock_guard lock(mutex_);
+  const auto known = overheads_.find(request.method);
+  return (known == overheads_.end() ? kUsualOverhead : known->second) + request.value_bytes;
+}
+
 bool ClientLinks::strike(const std::string& client, Direction direction, const StreamFault& fault) {
   const std::lock_guard lock(mutex_);
-  Client& struck = clients_[client];
+  Client& struck = client_named(client);
   if (std::exchange(struck.struck, true)) return false;
   struck.faults[static_cast<std::size_t>(direction)] = fault;
   apply(struck);
@@ -73,7 +97,7 @@ bool ClientLinks::strike(const std::string& client, Direction direction, const S
 
 void ClientLinks::lift(const std::string& client) {
   const std::lock_guard lock(mutex_);
-  Client& struck = clients_[client];
+  Client& struck = client_named(client);
   struck.struck = false;
   for (StreamFault& fault : struck.faults) fault = {};
   apply(struck);
@@ -81,7 +105,7 @@ void ClientLinks::lift(const std::string& client) {
 
 void ClientLinks::hold(const std::string& client, bool requests, bool answers) {
   const std::lock_guard lock(mutex_);
-  Client& held = clients_[client];
+  Client& held = client_named(client);
   held.held[static_cast<std::size_t>(Direction::kRequests)] = requests;
   held.held[static_cast<std::size_t>(Direction::kAnswers)] = answers;
   apply(held);
@@ -89,14 +113,14 @@ void ClientLinks::hold(const std::string& client, bool requests, bool answers) {
 
 void ClientLinks::turn(const std::string& client, LinkState state) {
   const std::lock_guard lock(mutex_);
-  Client& turned = clients_[client];
+  Client& turned = client_named(client);
   turned.state = state;
   apply(turned);
 }
 
 void ClientLinks::reset_connections(const std::string& client) {
   const std::lock_guard lock(mutex_);
-  for (const auto& [server, link] : clients_[client].links) {
+  for (const auto& [server, link] : client_named(client).links) {
     link->end_connections(Ending::kReset);
   }
 }
@@ -132,7 +156,7 @@ void ClientLinks::apply(const Client& client, ProxyLink& link) {
 LinkEffects ClientLinks::effects(const std::string& client) {
   const std::lock_guard lock(mutex_);
   LinkEffects sum;
-  for (const auto& [server, link] : clients_[client].links) sum.add(link->effects());
+  for (const auto& [server, link] : client_named(client).links) sum.add(link->effects());
   return sum;
 }
 

@@ -22,6 +22,21 @@ class ClientLinks final : public Routes {
 
   [[nodiscard]] Result<Endpoint> route(std::string_view client, const Endpoint& server) override;
 
+  /// Unless `links` is empty, all clients use these until the next call, and what is done to one
+  /// client is done to all. Not during a run.
+  void share(const std::vector<ProxyLink*>& links);
+  [[nodiscard]] bool is_shared() const { return is_shared_; }
+
+  /// A call on shared links.
+  struct Request {
+    std::string method{};
+    std::uint64_t value_bytes = 0;
+    std::uint64_t bytes_before = 0;  // that the links had passed on
+  };
+  void note_answered(const Request& request);
+  /// How many bytes `request` sends at least, by the earlier ones of its method.
+  [[nodiscard]] std::uint64_t expected_bytes(const Request& request);
+
   /// What one request of `client` undergoes from here on, until `lift`, besides what it is under
   /// anyway. False: another one is at that, and nothing was done.
   [[nodiscard]] bool strike(const std::string& client, Direction direction,
@@ -56,6 +71,9 @@ class ClientLinks final : public Routes {
     const ProxyLink* link = nullptr;
     ConnectionRecord record{};
   };
+  [[nodiscard]] Client& client_named(const std::string& label) {
+    return clients_[is_shared_ ? "" : label];
+  }
   void apply(const Client& client);
   void apply(const Client& client, ProxyLink& link);
 
@@ -65,6 +83,8 @@ class ClientLinks final : public Routes {
   TcpProxy proxy_;                                        // makes no choices here: the plan did
   std::map<std::string, Client, std::less<>> clients_{};  // guarded
   std::optional<std::string> problem_{};                  // guarded
+  std::map<std::string, std::uint64_t> overheads_{};      // guarded; the least of each method
+  bool is_shared_ = false;
 };
 
 }  // namespace causalcheck

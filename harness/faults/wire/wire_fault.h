@@ -15,6 +15,9 @@ inline constexpr FaultSet kOfTheBytes{FaultKind::kDelay, FaultKind::kDropRequest
                                       FaultKind::kDropAnswer, FaultKind::kReset,
                                       FaultKind::kTruncate};
 
+/// The target of a fault on links that the clients share, which may hit any of their connections.
+inline constexpr const char* kAllClients = "a connection";
+
 /// What a fault of one request does to its bytes.
 struct WireFault {
   Direction way = Direction::kRequests;

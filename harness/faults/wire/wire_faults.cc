@@ -6,6 +6,7 @@
 #include "harness/faults/fault_injector.h"
 #include "harness/faults/wire/client_links.h"
 #include "harness/faults/wire/wire_fault.h"
+#include "harness/store/call.h"
 
 namespace causalcheck {
 namespace {
@@ -76,6 +77,41 @@ bool took_effect(FaultKind kind, const LinkEffects& before, const LinkEffects& a
     default:
       return true;  // who is refused never got as far as to be counted
   }
+}
+
+void FaultInjector::begin_request(const Call& call) {
+  if (!on_wire_ || !links_->is_shared()) return;
+  ClientLinks::Request& request = fiber_call().request;
+  request = {.method = std::string(row_of(call.verb).name),
+             .bytes_before = links_->effects({}).requests.bytes};
+  for (const CallStep& step : call.steps) request.value_bytes += step.payload.size();
+  if (call.invocation == nullptr) return;
+  const Datum& value = call.invocation->arguments.at(1);
+  request.method = call.invocation->method();
+  request.value_bytes = value.text().size() + value["$bytes"].text().size() / 2;
+}
+
+void FaultInjector::end_request(bool is_answered) {
+  if (on_wire_ && links_->is_shared() && is_answered) links_->note_answered(fiber_call().request);
+}
+
+// An adapter's own client may take a response that ends early for a whole one, which says nothing
+// about the server. So on shared links only a reset ends a response.
+WireFault FaultInjector::wire_fault_at_call(const DrawnFault& fault) {
+  const std::uint32_t how = fault.parameter;
+  const bool resets = fault.kind == FaultKind::kReset;
+  if (!links_->is_shared() || (resets ? (how & 8U) == 0 : fault.kind != FaultKind::kTruncate))
+    return wire_fault_of(fault);
+  const ClientLinks::Request& request = fiber_call().request;
+  const std::uint64_t whole = links_->expected_bytes(request);
+  // Mostly it falls into the value, which most protocols send last.
+  const std::uint64_t span =
+      how % 4 == 3 ? whole : std::min(whole, std::max<std::uint64_t>(request.value_bytes, 4));
+  const std::uint64_t missing = 1 + span * (how >> 4U) / 16;
+  return {.way = Direction::kRequests,
+          .treatment = {.cut_after = whole > missing ? whole - missing : 1,
+                        .ending = resets ? Ending::kReset : Ending::kClose,
+                        .cut_once = true}};
 }
 
 bool FaultInjector::unleash_on_wire(FaultedClient& client, const DrawnFault& fault) {

@@ -43,7 +43,8 @@ void add_untested_failovers(const CampaignSummary& summary, FaultSet asked,
 }
 
 void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& all) {
-  constexpr FaultSet kNotMissed = kFaultsOfS3 | kOptInFaults | kFaultsOnlyOfNetworks;
+  constexpr FaultSet kNotMissed =
+      kFaultsOfS3 | kOptInFaults | kFaultsOnlyOfNetworks | kFaultsOfEveryRun;
   FaultSet asked;
   FaultSet unsupported;
   for (std::size_t i = 0; i < kFaultKindCount; ++i) {
@@ -139,7 +140,7 @@ std::string faults_text(const CampaignSummary& summary) {
   for (const auto& [name, tally] : summary.asked_faults()) {
     if (tally.hit == 0) continue;
     hit.push_back(name);
-    if (!(faults_of({name}) & kFaultsOfFolder).empty()) inside.push_back(name);
+    if (!(faults_of({name}) & (kFaultsOfFolder | kOnlyLongFaults)).empty()) inside.push_back(name);
   }
   const std::size_t outside = hit.size() - inside.size();
   if (summary.reach.owns_folder && outside > kOutsideNamedMax) {
@@ -260,7 +261,12 @@ std::string level_lines(const CampaignSummary& summary) {
   const LevelsFound found = levels_found(summary.coverage);
   if (summary.broke > 0) return {};
   std::string text;
-  if (!found.strongest.empty()) text += fmt::format("  {:<20} {}\n", "gives", found.strongest);
+  if (!found.strongest.empty()) {
+    text += summary.runs >= kRunsOfATableMin
+                ? fmt::format("  {:<20} {}\n", "gives", found.strongest)
+                : fmt::format("  {:<20} {}, but {} cannot show that the store gives it\n",
+                              "no run broke", found.strongest, counted(summary.runs, "run"));
+  }
   if (found.next.empty()) return text;
   text += fmt::format("  {:<20} {}{}{}\n", "does not give", found.next,
                       found.folder.empty() ? "" : ": ", found.folder);

@@ -63,18 +63,37 @@ FaultNumbers by_suspicion(std::uint32_t count, const CallScript& script) {
   return order;
 }
 
+/// `put` without its faults, and a read of its key after the long faults. `script` has that put.
+CallScript with_final_read(ScriptEntry put, const CallScript& script) {
+  put.reconnects = put.is_bulk = false;
+  if (!put.is(Verb::kInvoke)) {
+    return as_they_stand(
+        {put, {.kind = ScriptEntry::Kind::kFinalRead, .steps = {{.key = put.steps[0].key}}}});
+  }
+  const auto get = std::ranges::find_if(script, [](const ScriptEntry& entry) {
+    return entry.invocation.verb == ApiVerb::kGet && !entry.invocation.on.is_number();
+  });
+  if (get == script.end()) return script;
+  put.faults.clear();
+  put.start = put.end = 0;
+  ScriptEntry read{.verb = Verb::kInvoke, .client = put.client, .invocation = get->invocation};
+  read.invocation.arguments = Datum::of_list({put.invocation.arguments.at(0)});
+  read.invocation.on = put.invocation.on;
+  return as_they_stand({put, {.verb = Verb::kInvoke, .invocation = {ApiVerb::kSettle}}, read});
+}
+
 /// The newest put of the failure and the final read of its key, with one fault at a time. Most
 /// failures of clusters are a lost write, and their runs are too slow to delete down to it.
 std::vector<PlanAndScript> lost_write_guesses(const Plan& plan, const CallScript& script,
                                               FaultNumbers suspects) {
   constexpr std::size_t kSuspectsMax = 3;
   const auto put = std::find_if(script.rbegin(), script.rend(), [](const ScriptEntry& entry) {
-    return entry.is_involved && entry.is(Verb::kPut);
+    return entry.is_involved && (entry.is(Verb::kPut) || (entry.is(Verb::kInvoke) &&
+                                                          entry.invocation.verb == ApiVerb::kPut));
   });
-  if (put == script.rend() || script.size() <= 2) return {};
-  CallScript calls = as_they_stand(
-      {*put, {.kind = ScriptEntry::Kind::kFinalRead, .steps = {{.key = put->steps[0].key}}}});
-  calls.front().reconnects = false;
+  if (put == script.rend()) return {};
+  CallScript calls = with_final_read(*put, script);
+  if (calls.size() >= script.size()) return {};
   const std::vector<LongFault> faults = long_faults_of(plan);
   const auto hits_all = [&](std::uint32_t fault) {
     return faults[fault].target == LongFault::Target::kAll;
@@ -116,6 +135,11 @@ std::vector<PlanAndScript> with_fewer_long_faults(const Plan& plan, const CallSc
     add(std::move(others));
   }
   std::vector<PlanAndScript> all = lost_write_guesses(plan, script, order);
+  if (std::ranges::any_of(script, &ScriptEntry::is_bulk)) {
+    all.push_back({plan, sublist(script, [](const ScriptEntry& entry) {
+                     return !entry.is_bulk || entry.is_involved;
+                   })});
+  }
   for (const FaultNumbers& part : parts) all.push_back(with_only(part, plan, script));
   return all;
 }

@@ -155,6 +155,9 @@ struct ScriptEntry {
   std::uint32_t burst = 0;
   std::optional<ScriptHold> hold{};
   std::vector<ArmedPoint> points{};
+  /// One of thousands of writes in a row. Its long fault lasts until they are made, and the last
+  /// ones are left out if the store is slow or down.
+  bool is_bulk = false;
 
   [[nodiscard]] bool is_call() const { return kind == Kind::kCall || kind == Kind::kFinalRead; }
   [[nodiscard]] bool is(Verb which) const { return kind == Kind::kCall && verb == which; }

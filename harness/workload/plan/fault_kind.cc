@@ -18,7 +18,7 @@ constexpr std::array<Row, kFaultKindCount> kRows{{
     {"late-request", "a request is applied after the client gave up and moved on"},
     {"refuse", "a connection is refused before anything was sent"},
     {"reset", "the connection dies in the middle of a response"},
-    {"truncate", "the body of a response is truncated"},
+    {"truncate", "the body of a response is truncated; under a cluster file, a request"},
     {"duplicate", "a request or packet arrives twice"},
     {"partition", "a client or a replica is cut off for a while, or in one direction"},
     {"flip", "a client's connection goes up and down on a short period"},
@@ -38,6 +38,8 @@ constexpr std::array<Row, kFaultKindCount> kRows{{
     {"membership", "a node leaves the cluster, and joins it again with an empty disk"},
     {"loss", "a message between nodes never arrives"},
     {"reorder", "a message between nodes arrives after later ones"},
+    {"shutdown", "a node is stopped with SIGTERM, and started again"},
+    {"slow-disk", "writes and syncs of files are held back, and a crash may come first"},
 }};
 
 }  // namespace

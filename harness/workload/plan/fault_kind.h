@@ -42,8 +42,10 @@ enum class FaultKind : std::uint8_t {
   kMembership,
   kLoss,
   kReorder,
+  kShutdown,
+  kSlowDisk,
 };
-inline constexpr std::size_t kFaultKindCount = 26;
+inline constexpr std::size_t kFaultKindCount = 28;
 /// A choice of a saved plan names one of the kinds before kLoss, or none.
 inline constexpr std::uint32_t kFaultChoices = static_cast<std::uint32_t>(FaultKind::kLoss) + 1;
 
@@ -71,6 +73,7 @@ class FaultSet {
   }
   constexpr FaultSet operator&(FaultSet other) const { return FaultSet(bits_ & other.bits_); }
   constexpr FaultSet operator|(FaultSet other) const { return FaultSet(bits_ | other.bits_); }
+  constexpr FaultSet operator-(FaultSet other) const { return FaultSet(bits_ & ~other.bits_); }
   constexpr bool operator==(const FaultSet&) const = default;
 
  private:
@@ -95,8 +98,12 @@ inline constexpr FaultSet kFaultsOfFolder{FaultKind::kCrash, FaultKind::kPowerLo
                                           FaultKind::kUpgrade};
 
 /// The kinds that a node of a cluster meets only as long faults.
-inline constexpr FaultSet kOnlyLongFaults{FaultKind::kIoError, FaultKind::kUpgrade,
-                                          FaultKind::kDiskLoss, FaultKind::kMembership};
+inline constexpr FaultSet kOnlyLongFaults{FaultKind::kIoError,  FaultKind::kUpgrade,
+                                          FaultKind::kDiskLoss, FaultKind::kMembership,
+                                          FaultKind::kShutdown, FaultKind::kSlowDisk};
+
+/// Those of them that every run of a cluster has, beside the kinds that take turns.
+inline constexpr FaultSet kFaultsOfEveryRun{FaultKind::kShutdown, FaultKind::kSlowDisk};
 
 /// The kinds that only a simulated network has.
 inline constexpr FaultSet kFaultsOnlyOfNetworks{FaultKind::kLoss, FaultKind::kReorder};

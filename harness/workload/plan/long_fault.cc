@@ -18,7 +18,7 @@ using LongTarget = LongFault::Target;
 // Half of the faults or more take the leader away.
 std::vector<LongTarget> targets_for(FaultKind kind, const LongFaultOptions& options) {
   using enum LongFault::Target;
-  if (kind == FaultKind::kUpgrade) return {kAll};
+  if (kind == FaultKind::kUpgrade || options.nodes == 1) return {kAll};
   if (kind == FaultKind::kPartition && options.cuts_links) {
     return {kLeader, kLeader, kLeader, kLeader, kOneWay, kOneWay, kMinority, kBridge};
   }
@@ -32,7 +32,8 @@ constexpr FaultSet kKills{FaultKind::kCrash, FaultKind::kPowerLoss};
 /// Every kind comes in each run, unless that would take too long.
 std::uint32_t sequence_length(const LongFaultOptions& options) {
   constexpr std::uint32_t kUsualRunMs = 30'000;
-  const std::uint32_t wanted = std::max(3U, static_cast<std::uint32_t>(options.kinds.size()) + 1);
+  const std::uint32_t wanted =
+      std::max(3U, (faults_of(options.kinds) - kFaultsOfEveryRun).size() + 1);
   return std::clamp(kUsualRunMs / std::max(1U, options.failover_ms * 5 / 2), 2U, wanted);
 }
 
@@ -41,11 +42,29 @@ class SequenceMaker {
  public:
   SequenceMaker(const LongFaultOptions& options, std::uint64_t block, std::uint64_t seed)
       : options_(options),
-        kinds_(faults_of(options.kinds)),
+        kinds_(faults_of(options.kinds) - kFaultsOfEveryRun),
         block_(block),
         draws_(split_mix(seed ^ 0xFA110FE2ULL)) {}
 
   std::vector<LongFault> make() && {
+    constexpr std::uint64_t kRunsOfARestartLoop = 16;
+    const FaultSet asked = faults_of(options_.kinds);
+    if (asked.contains(FaultKind::kShutdown) && block_ % kRunsOfARestartLoop == 1)
+      add_restart_loop();
+    for (std::uint64_t i = 0; i < (kinds_.empty() ? 3 : 1); ++i) {
+      // Whichever comes last has few calls after it.
+      if (block_ % 2 == 0) add_turns();
+      if (asked.contains(FaultKind::kShutdown))
+        add(FaultKind::kShutdown, target_of(FaultKind::kShutdown, block_ + i));
+      if (asked.contains(FaultKind::kSlowDisk)) add_slow_disk();
+      if (block_ % 2 == 1) add_turns();
+    }
+    return std::move(faults_);
+  }
+
+ private:
+  void add_turns() {
+    if (kinds_.empty()) return;
     const std::uint32_t length = sequence_length(options_);
     const FaultSet kills = options_.stops_all ? kinds_ & kKills : FaultSet();
     for (std::uint32_t i = 0; i < length; ++i) {
@@ -57,20 +76,50 @@ class SequenceMaker {
       }
       const std::uint64_t turn = block_ * (length - 1) + turns_++;
       const FaultKind kind = turn_of(kinds_, turn);
-      const auto targets = long_fault_targets(kind, options_.cuts_links, options_.stops_all);
-      add(kind, targets[i == 0 ? 0 : turn / kinds_.size() % targets.size()]);
+      add(kind, target_of(kind, i == 0 ? 0 : turn / kinds_.size()));
       add_companion(kind);
     }
     // The first kind then never comes later in a run, and would only ever hit the leader.
     if (!kills.empty() && kinds_.size() % (length - 1) == 0)
       add_other_target(block_ * (length - 1));
-    return std::move(faults_);
   }
 
- private:
+  /// Takes a new cluster past its tenth log file or epoch, which happens only once in its life.
+  void add_restart_loop() {
+    constexpr std::uint32_t kRestarts = 12;
+    constexpr std::uint32_t kLoopMs = 24'000;
+    for (std::uint32_t i = 0; i < kRestarts && i * options_.failover_ms < kLoopMs; ++i) {
+      LongFault& fault = add(FaultKind::kShutdown, target_of(FaultKind::kShutdown, 0));
+      fault.length_ms = 0;
+      fault.recovery_ms /= 2;
+      fault.needs_new_cluster = true;
+    }
+  }
+
+  /// The kill falls between a reply and the write that it has promised.
+  void add_slow_disk() {
+    const FaultSet kills = options_.stops_all ? kinds_ & kKills : FaultSet();
+    const LongTarget killed = target_of(FaultKind::kCrash, draws_.one_in(2) ? 1 : draws_.below(3));
+    const std::uint32_t pick =
+        add(FaultKind::kSlowDisk, draws_.one_in(2) ? LongTarget::kAll : killed).pick;
+    if (kills.empty()) return;
+    faults_.back().recovery_ms = 0;
+    LongFault& kill = add(kills.nth(draws_.below(kills.size())), killed);
+    kill.pick = pick;
+    kill.overlaps = true;
+  }
+
+  [[nodiscard]] std::vector<LongTarget> targets_of(FaultKind kind) const {
+    return long_fault_targets(kind, options_.cuts_links, options_.stops_all, options_.nodes);
+  }
+  [[nodiscard]] LongTarget target_of(FaultKind kind, std::uint64_t turn) const {
+    const std::vector<LongTarget> targets = targets_of(kind);
+    return targets[turn % targets.size()];
+  }
+
   void add_other_target(std::uint64_t turn) {
     const FaultKind kind = turn_of(kinds_, turn);
-    const auto targets = long_fault_targets(kind, options_.cuts_links, options_.stops_all);
+    const std::vector<LongTarget> targets = targets_of(kind);
     if (targets.size() > 1) add(kind, targets[1 + turn / kinds_.size() % (targets.size() - 1)]);
   }
 
@@ -79,16 +128,20 @@ class SequenceMaker {
   }
 
   LongFault& add(FaultKind kind, LongTarget target) {
-    const bool elects = target == LongTarget::kLeader || target == LongTarget::kOneWay;
-    const bool is_one_step = kOnlyLongFaults.contains(kind) && kind != FaultKind::kIoError;
+    const bool is_of_disk = kind == FaultKind::kIoError || kind == FaultKind::kSlowDisk;
+    const bool elects = (target == LongTarget::kLeader || target == LongTarget::kOneWay) &&
+                        kind != FaultKind::kSlowDisk;
+    const bool is_one_step = kOnlyLongFaults.contains(kind) && !is_of_disk;
     const bool is_brief = is_one_step || (kKills.contains(kind) && target >= LongTarget::kAll);
     const std::uint32_t quarters = is_brief ? 1 : draws_.between(elects ? 6 : 2, elects ? 8 : 4);
-    return faults_.emplace_back(LongFault{.kind = std::string(to_string(kind)),
-                                          .target = target,
-                                          .pick = draws_.below(kLongFaultPicks),
-                                          .length_ms = options_.failover_ms * quarters / 4,
-                                          .recovery_ms = options_.failover_ms,
-                                          .in_sequence = true});
+    return faults_.emplace_back(
+        LongFault{.kind = std::string(to_string(kind)),
+                  .target = target,
+                  .pick = draws_.below(kLongFaultPicks),
+                  .length_ms = options_.failover_ms * quarters / 4,
+                  .recovery_ms = options_.failover_ms,
+                  .in_sequence = true,
+                  .is_graceful = kind == FaultKind::kUpgrade && block_ % 3 != 0});
   }
 
   /// A kill during a partition, or a second kill during the recovery from the first.
@@ -148,11 +201,13 @@ void draw_one_long_fault(const LongFaultOptions& options, std::uint64_t block, P
 
 }  // namespace
 
-std::vector<LongFault::Target> long_fault_targets(FaultKind kind, bool cuts_links, bool stops_all) {
+std::vector<LongFault::Target> long_fault_targets(FaultKind kind, bool cuts_links, bool stops_all,
+                                                  std::size_t nodes) {
   using enum LongFault::Target;
-  if (kind == FaultKind::kUpgrade) return {kAll};
+  if (kind == FaultKind::kUpgrade || nodes == 1) return {kAll};
   if (kind == FaultKind::kPartition && cuts_links) return {kLeader, kOneWay, kMinority, kBridge};
-  if (kKills.contains(kind) && stops_all) return {kLeader, kAll, kFollower};
+  if ((kKills.contains(kind) || kind == FaultKind::kShutdown) && stops_all)
+    return {kLeader, kAll, kFollower};
   return {kLeader, kFollower};
 }
 

@@ -18,7 +18,7 @@ inline constexpr std::array<std::string_view, 7> kLongFaultTargets{
 
 /// The targets that a sequence gives to faults of `kind`, in the order of their turns.
 [[nodiscard]] std::vector<LongFault::Target> long_fault_targets(FaultKind kind, bool cuts_links,
-                                                                bool stops_all);
+                                                                bool stops_all, std::size_t nodes);
 /// "crash of leader"
 [[nodiscard]] std::string long_fault_name(std::string_view kind, LongFault::Target target);
 

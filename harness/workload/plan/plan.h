@@ -115,7 +115,9 @@ struct LongFault {
   /// It is one of a sequence, even if it is the only one left: it ends early once a new leader is
   /// elected, and a replay injects it whether or not a call is due after it.
   bool in_sequence = false;
-  bool overlaps = false;  // it begins while the fault before it is in effect
+  bool overlaps = false;           // it begins while the fault before it is in effect
+  bool is_graceful = false;        // an upgrade stops the nodes with SIGTERM
+  bool needs_new_cluster = false;  // the run that has it begins on one
   bool operator==(const LongFault&) const = default;
 };
 
@@ -205,6 +207,7 @@ struct LongFaultOptions {
   bool stops_all = false;
   bool checks_replicas = false;  // goes into Plan::converges
   bool in_sequence = false;      // a run has several
+  std::uint32_t nodes = 0;
   bool operator==(const LongFaultOptions&) const = default;
 };
 

@@ -82,6 +82,8 @@ Json long_fault_to_json(const LongFault& fault) {
                {"recovery_ms", fault.recovery_ms}};
   if (fault.in_sequence) json["in_sequence"] = true;
   if (fault.overlaps) json["overlaps"] = true;
+  if (fault.is_graceful) json["graceful"] = true;
+  if (fault.needs_new_cluster) json["new_cluster"] = true;
   return json;
 }
 
@@ -216,6 +218,8 @@ void read_long_fault(JsonMembers<> json, LongFault& fault) {
   json["recovery_ms"].read(fault.recovery_ms);
   fault.in_sequence = json["in_sequence"].flag();
   fault.overlaps = json["overlaps"].flag();
+  fault.is_graceful = json["graceful"].flag();
+  fault.needs_new_cluster = json["new_cluster"].flag();
   json.expect_no_more();
 }
 

@@ -260,6 +260,7 @@ void read_scripted_call(JsonMembers<>& in, ScriptEntry& entry) {
   if (entry.kind == EntryKind::kFinalRead) return;
   entry.reconnects = in["reconnects"].flag();
   entry.is_unanswered = in["unanswered"].flag();
+  entry.is_bulk = in["bulk"].flag();
   if (entry.verb == Verb::kInvoke && in["awaits"]) {
     entry.awaits = static_cast<ScriptEntry::Await>(in["awaits"].index_in(await_names()));
   }
@@ -327,6 +328,7 @@ json script_entry_to_json(const ScriptEntry& entry) {
   for (const ArmedPoint& point : entry.points) write_point(out["buggify"].emplace_back(), point);
   if (entry.reconnects) out["reconnects"] = true;
   if (entry.is_unanswered) out["unanswered"] = true;
+  if (entry.is_bulk) out["bulk"] = true;
   if (entry.awaits != ScriptEntry::Await::kNo) {
     out["awaits"] = await_names()[static_cast<std::size_t>(entry.awaits)];
   }

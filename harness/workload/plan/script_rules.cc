@@ -171,6 +171,8 @@ std::string problem_with_entry(const ScriptEntry& entry, const Plan& plan) {
   }
   std::uint32_t requests = 0;
   for (const ScriptFault& fault : entry.faults) {
+    if (entry.is_call() && kFaultsOfEveryRun.contains(fault.kind))
+      return fmt::format("has the fault {}, which no single call can have", to_string(fault.kind));
     if (fault.how > kHowMax) return fmt::format(R"(needs a "how" of at most {})", kHowMax);
     if (fault.request < requests || fault.request > kRequestsMax) {
       return R"(needs an ascending "request" for each of its faults)";
@@ -285,8 +287,9 @@ std::optional<FaultKind> final_fault_of(FaultSet armed) {
 
 bool stands_alone(FaultKind kind) {
   constexpr FaultSet kAlone =
-      kFaultsOfFolder | FaultSet{FaultKind::kPause, FaultKind::kPartition, FaultKind::kFlip,
-                                 FaultKind::kSkew, FaultKind::kRestartClient};
+      kFaultsOfFolder | FaultSet{FaultKind::kPause,         FaultKind::kPartition,
+                                 FaultKind::kFlip,          FaultKind::kSkew,
+                                 FaultKind::kRestartClient, FaultKind::kSlowDisk};
   return kAlone.contains(kind);
 }
 

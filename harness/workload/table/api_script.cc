@@ -14,6 +14,7 @@
 #include "harness/workload/table/burst_draws.h"
 #include "harness/workload/table/call_draws.h"
 #include "harness/workload/table/chain_draws.h"
+#include "harness/workload/table/cluster_draws.h"
 #include "harness/workload/table/damage_draws.h"
 #include "harness/workload/table/effect_draws.h"
 #include "harness/workload/table/fault_draws.h"
@@ -33,7 +34,7 @@ namespace {
 
 // Without real time, or against a reference, the search grows too fast for longer runs.
 constexpr std::size_t kSearchedCallsMax = 14;
-constexpr std::size_t kCallsOfALongFault = 60;
+constexpr std::size_t kCallsOfALongFault = 100;
 // Under faults each call is a request of its own, and may wait for a disk.
 constexpr std::size_t kKeysUnderFaultsMax = 600;
 constexpr std::size_t kQueueCallsMax = 1000;
@@ -70,6 +71,7 @@ class ApiScriptMaker {
     }
     if (plan_.script.empty()) make_run(wanted);
     faults_.finish();
+    add_calls_of_cluster(parts(), options_);
     if (!has_nodes()) return;
     if (settle_in(plan_.script) == plan_.script.size()) calls_.add_call({ApiVerb::kSettle}, "A");
     draw_network(draws_, menu_, network_faults_, is_sequential_, plan_);
@@ -441,7 +443,8 @@ class ApiScriptMaker {
 
   // Without real time, only the writes of one client have a known order.
   void make_watch_run() {
-    layout_.length = std::clamp(layout_.length, kWatchedCallsMin, kWatchedCallsMax);
+    layout_.length = std::clamp(layout_.length, kWatchedCallsMin,
+                                kWatchedCallsMax * (1 + plan_.later_faults.size()));
     if (!menu_.contract.sees_latest()) layout_.overlaps = layout_.has_several_clients = false;
     choose_keys(true);
     if (variety_.values && draws_.one_in(3)) arguments_.vary_values();

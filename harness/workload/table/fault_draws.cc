@@ -59,6 +59,8 @@ void FaultDraws::spread_over(std::size_t calls) {
   if ((short_ & kFaultsOfFolder).empty()) {
     calls_per_fault_ = std::max(4U, calls_per_fault_ / (2 + short_.size() / 2));
   }
+  // Many calls find their node down anyway.
+  if (has_long_faults()) calls_per_fault_ = std::min(calls_per_fault_, 16U);
 }
 
 std::size_t FaultDraws::inject_each_kind(std::size_t times) {
@@ -83,7 +85,7 @@ void FaultDraws::add_owed() {
   has_late_request_ = has_late_request_ || kOnlyOfWrites.contains(kind);
   // A cut follows its write, so that there is a durable write to lose.
   if (kFaultsOfFolder.contains(kind) && menu_.contract.needs_sync) add_sync();
-  add(kind, kCuts.contains(kind));
+  add(kind, kCuts.contains(kind) || kind == FaultKind::kSlowDisk);
   if (kFaultsOfFolder.contains(kind)) read_back();
 }
 
@@ -91,11 +93,20 @@ void FaultDraws::after_call() {
   if (injects_each_kind_) return add_owed();
   if (short_.empty()) return;
   const ScriptEntry& last = plan_.script.back();
+  if (last.writes() && std::exchange(cuts_after_write_, false)) {
+    if (menu_.contract.needs_sync) add_sync();
+    if (add_cut()) read_back();
+    return;
+  }
   const ApiVerb verb = last.invocation.verb;
   const bool is_upkeep = verb == ApiVerb::kMaintain || verb == ApiVerb::kSync;
   const bool fails = has_frequent_io_errors_ && (last.writes() || is_upkeep) && draws_.one_in(3);
   if ((!fails && !draws_.one_in(calls_per_fault_)) || !last.faults.empty()) return;
   const FaultKind kind = fails ? FaultKind::kIoError : short_.nth(draws_.below(short_.size()));
+  if (kind == FaultKind::kSlowDisk) {
+    cuts_after_write_ = !(short_ & kCuts).empty() && !draws_.one_in(3);
+    return add(kind, true);
+  }
   const bool reaches_store = row_of(verb).reach != ApiReach::kNothing || is_upkeep;
   if (!reaches_store && !kFaultsOfFolder.contains(kind)) return;
   if (kOnlyOfWrites.contains(kind) && !last.writes()) return;
@@ -112,8 +123,11 @@ void FaultDraws::after_call() {
     add_sync();
     is_alone = kCuts.contains(kind) && draws_.one_in(2);
   }
+  // What a cut request has left is soon overwritten.
+  const bool cuts_upload = has_long_faults() && last.writes() &&
+                           (kind == FaultKind::kTruncate || kind == FaultKind::kReset);
   add(kind, is_alone);
-  if (!kFaultsOfFolder.contains(kind)) return;
+  if (!kFaultsOfFolder.contains(kind) && !cuts_upload) return;
   const std::size_t unread = read_back_;
   read_back();
   // The next write would sync what the kill has left in the page cache.
@@ -228,9 +242,11 @@ void FaultDraws::pace() {
     entry.due_fault = static_cast<std::uint32_t>((i - first) / share);
     const LongFault& fault = faults[entry.due_fault];
     const std::size_t place = (i - first) % share;
-    const std::size_t span = std::min(fault.length_ms + fault.recovery_ms, kLongFaultMaxMs);
-    entry.due_ms =
-        place < share / 4 ? 1 : static_cast<std::uint32_t>(2 + span * (place - share / 4) / share);
+    const std::size_t span = std::min(fault.length_ms + fault.recovery_ms, kLongFaultMaxMs - 2);
+    const std::size_t racing = share / 4;
+    entry.due_ms = place < racing
+                       ? 1
+                       : static_cast<std::uint32_t>(2 + span * (place - racing) / (share - racing));
   }
 }
 

@@ -63,6 +63,7 @@ class FaultDraws {
   bool corrupts_ = false;
   bool has_frequent_io_errors_ = false;
   bool has_late_request_ = false;
+  bool cuts_after_write_ = false;  // the disk has just become slow
   std::uint32_t calls_per_fault_ = UINT32_MAX;
   std::size_t read_back_ = 0;  // the entries whose keys have been read after a recovery
   bool injects_each_kind_ = false;

@@ -253,12 +253,9 @@ Result<std::size_t> StoreGuard::make_calls(std::span<ApiCall> calls, const SendC
   lock.unlock();
   Result<std::size_t> made = send_or_drain(sent, access_.offer, send);
   lock.lock();
-  const auto is_open_write = [](const ApiCall& call) {
-    return row_of(call.invocation.verb).writes && call.reply.is_unknown();
-  };
-  if (is_reused_ &&
-      std::ranges::any_of(std::span(sent).first(made ? *made : sent.size()), is_open_write)) {
-    known_->left.note_unanswered_write();
+  for (const ApiCall& call : std::span(sent).first(made ? *made : sent.size())) {
+    if (is_reused_ && row_of(call.invocation.verb).writes && call.reply.is_unknown())
+      note_unanswered(call.invocation);
   }
   if (made.has_error()) return made;
   calls = calls.first(*made);
@@ -268,12 +265,27 @@ Result<std::size_t> StoreGuard::make_calls(std::span<ApiCall> calls, const SendC
     if (!prefix_.empty()) keep_own_part(calls[i]);
     secrets_.scrub_reply(calls[i]);
   }
-  lock.unlock();
   // A cluster that could not be emptied is owned, but its counts include other keys.
-  const bool are_counts_in_doubt = access_.is_owned ? !access_.is_alone : access_.is_alone;
+  const bool are_counts_in_doubt =
+      access_.is_owned ? !access_.is_alone || may_get_late_keys_ : access_.is_alone;
+  lock.unlock();
   if (!are_counts_in_doubt) return made;
   if (const Result<void> verified = verify_counts(calls, send); !verified) return verified.error();
   return made;
+}
+
+// A write that stays within its run's prefix can only change the counts of later runs.
+void StoreGuard::note_unanswered(const Invocation& write) {
+  const ContractTerms& contract = access_.offer.contract;
+  const bool leaves_prefix = write.verb == ApiVerb::kClear || write.verb == ApiVerb::kOperation ||
+                             row_of(write.verb).reach == ApiReach::kQueue ||
+                             (write.verb == ApiVerb::kDeleteRange && !contract.ranges.is_null());
+  const bool counts = std::ranges::any_of(methods_in(access_.offer), is_keyless, &Invocation::verb);
+  if (!is_ours_ || prefix_.empty() || leaves_prefix || contract.capacity ||
+      (counts && !access_.listing())) {
+    return known_->left.note_unanswered_write();
+  }
+  may_get_late_keys_ = true;
 }
 
 void StoreGuard::keep_own_part(ApiCall& call) {
@@ -286,6 +298,7 @@ void StoreGuard::keep_own_part(ApiCall& call) {
       known_->foreign.sign = "it has shown keys of others";
       known_->foreign.is_certain = true;
     }
+    known_->foreign.is_certain = known_->foreign.is_certain || may_get_late_keys_;
     if (moves_cursor(made.verb)) strayed_.insert(made.on);
   }
   // Such an error may come from a foreign row that the adapter cannot decode, and may quote it.
@@ -315,6 +328,7 @@ Result<void> StoreGuard::verify_counts(std::span<ApiCall> calls, const SendCalls
   bool is_verified = std::ranges::count(calls, 0U, &ApiCall::end) == 0;
   // The listing could wait for an open transaction.
   if (const std::lock_guard lock(mutex_); !transaction_.is_null()) is_verified = false;
+  ApiReply unverified{ApiReply::Status::kSkipped};
   for (const auto& [client, space] : places) {
     if (!listing || !is_verified) break;
     listing->on = space;
@@ -323,11 +337,16 @@ Result<void> StoreGuard::verify_counts(std::span<ApiCall> calls, const SendCalls
     is_verified = listed.has_value() && listed->front().reply.is_ok();
     const std::lock_guard lock(mutex_);
     if (is_verified) keep_own_part(listed->front());
+    // In a cluster, a fault has come between the two calls.
+    if (!is_verified && is_ours_ && listed.has_value()) {
+      secrets_.scrub_reply(listed->front());
+      unverified = listed->front().reply;
+    }
   }
   const std::lock_guard lock(mutex_);
   if (is_verified && !known_->foreign.is_certain) return {};
   for (ApiCall& call : calls) {
-    if (counts(call)) call.reply = {ApiReply::Status::kSkipped};
+    if (counts(call)) call.reply = unverified;
   }
   return {};
 }

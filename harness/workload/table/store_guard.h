@@ -101,6 +101,7 @@ class StoreGuard {
   [[nodiscard]] bool is_apart() const { return is_apart_ && !known_->shares_data; }
   void decide(const RunInfo& run);
   [[nodiscard]] Result<void> open_with(const Open& open, const std::string& prefix);
+  void note_unanswered(const Invocation& write);
   void keep_own_part(ApiCall& call);
   [[nodiscard]] Result<void> verify_counts(std::span<ApiCall> calls, const SendCalls& send);
 
@@ -110,7 +111,8 @@ class StoreGuard {
   const bool is_apart_;  // a store does not see the keys of another, as far as the adapter knows
   bool is_ours_ = false;
   bool is_reused_;
-  bool is_spent_ = false;  // see needs_new_store
+  bool is_spent_ = false;           // see needs_new_store
+  bool may_get_late_keys_ = false;  // of earlier runs, under their prefixes
   std::map<std::map<std::string, std::uint32_t>, Known> by_options_{};
   Known* known_ = nullptr;
   std::string run_id_{};

@@ -7,10 +7,12 @@
 #include <chrono>
 #include <cstdlib>
 #include <fstream>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "checker/model/table_offer.h"
+#include "harness/cli/commands/fuzz/jobs_for_load.h"
 #include "harness/faults/disk_faults.h"
 #include "harness/faults/fails_over.h"
 #include "harness/faults/fault_powers.h"
@@ -32,7 +34,22 @@ bool has_default_of_cluster(const FuzzArguments& a, const FaultPowers& powers) {
          powers.failover != nullptr && powers.failover->failover_traits().in_every_run;
 }
 
-Attempt<FaultSet> kinds_asked_for(const FuzzArguments& a, Backend& backend) {
+/// So few events are not shared among several long faults.
+bool has_one_long_fault(const FuzzArguments& a) {
+  constexpr std::uint32_t kEventsOfOneFault = 200;
+  return a.events_given && a.events <= kEventsOfOneFault;
+}
+
+// Each kind has to hit something, so a campaign without targeted runs gets no faults of requests.
+FaultSet default_of_cluster(const CampaignOptions& options, const FaultPowers& powers) {
+  constexpr FaultSet kOfRequests{FaultKind::kDelay, FaultKind::kReset, FaultKind::kTruncate};
+  const bool is_untargeted = options.runs && (options.runs == 1 || options.shards > 1);
+  return powers.failover->failover_traits().kinds |
+         (powers.proxied == nullptr || is_untargeted ? FaultSet() : kOfRequests);
+}
+
+Attempt<FaultSet> kinds_asked_for(const FuzzArguments& a, const CampaignOptions& options,
+                                  Backend& backend) {
   const FaultPowers powers = powers_of(backend);
   const FailoverTraits traits =
       powers.failover == nullptr ? FailoverTraits{} : powers.failover->failover_traits();
@@ -41,14 +58,16 @@ Attempt<FaultSet> kinds_asked_for(const FuzzArguments& a, Backend& backend) {
   if (!names) return Refusal::because("--faults: " + names.error().text);
   FaultSet kinds = faults_of(*names);
   const bool has_long_faults = a.long_faults != "none";
-  if (has_default_of_cluster(a, powers)) kinds = traits.kinds;
+  if (has_default_of_cluster(a, powers)) kinds = default_of_cluster(options, powers);
+  if (has_one_long_fault(a) && (!a.faults_given || a.faults == "heavy"))
+    kinds = kinds - (traits.kinds & kFaultsOfEveryRun);
   if (const FaultSet only_long = kinds & traits.kinds & kOnlyLongFaults;
       !has_long_faults && !only_long.empty()) {
     if (a.faults != "heavy") {
       return Refusal::because("--long-faults: a cluster meets " + to_string(only_long) +
                               " only as a long fault; leave out --long-faults none");
     }
-    for (std::uint32_t i = 0; i < only_long.size(); ++i) kinds.erase(only_long.nth(i));
+    kinds = kinds - only_long;
   }
   if (a.upgrade_from.empty()) return kinds;
   if (powers.folder == nullptr || powers.folder->disk_faults() == nullptr ||
@@ -99,7 +118,7 @@ void use_real_time_budgets(const FuzzArguments& a, CampaignOptions& options) {
 }  // namespace
 
 Attempt<void> use_faults(const FuzzArguments& a, Backend& backend, CampaignOptions& options) {
-  const Attempt<FaultSet> kinds = kinds_asked_for(a, backend);
+  const Attempt<FaultSet> kinds = kinds_asked_for(a, options, backend);
   if (!kinds) return kinds.error();
   options.plan.faults = names_of(*kinds);
   if (const FaultPowers powers = powers_of(backend);
@@ -119,9 +138,7 @@ Attempt<void> use_faults(const FuzzArguments& a, Backend& backend, CampaignOptio
   const auto long_faults = choose_long_faults(a.long_faults, options.plan.faults, backend);
   if (!long_faults) return Refusal::because("--long-faults: " + long_faults.error().text);
   options.plan.long_faults = *long_faults;
-  // So few events are not shared among several faults.
-  constexpr std::uint32_t kEventsOfOneFault = 200;
-  if (a.events_given && a.events <= kEventsOfOneFault) options.plan.long_faults.in_sequence = false;
+  if (has_one_long_fault(a)) options.plan.long_faults.in_sequence = false;
   if (long_faults->one_in != 1 || powers_of(backend).simulation != nullptr) return {};
   // The usual times would be one or two runs.
   if (a.time.empty() && options.time && options.max_time) {
@@ -154,6 +171,12 @@ void use_idle_processors(const FuzzArguments& a, Backend& backend, CampaignOptio
                                              : cluster != nullptr && cluster->allows_copies();
   if (!allows_copies) return;
   options.jobs = std::clamp(idle_processors(), 1U, kDefaultJobsMax);
+  if (cluster == nullptr) return;
+  // A cluster mostly waits.
+  options.jobs_for_load = [load = std::make_shared<JobsForLoad>(options.jobs)] {
+    return load->jobs();
+  };
+  options.jobs = kDefaultJobsMax;
 }
 
 }  // namespace causalcheck::cli
