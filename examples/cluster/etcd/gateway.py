@@ -1,8 +1,12 @@
 """A client of etcd's JSON gateway. As a program it is the `leave` and `join` of the cluster file."""
 
+import contextlib
 import http.client
 import json
+import socket
 import sys
+import threading
+from collections.abc import Callable
 from typing import Any
 
 
@@ -22,6 +26,34 @@ class Gateway:
         if response.status != 200:
             raise OSError(body.decode())
         return json.loads(body)
+
+    def follow(self, path: str, request: object, take: Callable[[Any], None], end: Callable[[Exception], None]) -> Callable[[], None]:
+        """Passes the results of a stream to `take`, from the second on, and the error that ends it to `end`. Returns what closes it."""
+        self.connection.request("POST", "/v3/" + path, json.dumps(request).encode())
+        stream = self.connection.sock
+        response = self.connection.getresponse()
+
+        def next_result() -> Any:
+            result = json.loads(response.readline()).get("result")
+            if not result or result.get("canceled"):
+                raise OSError(f"the stream has ended: {result}")
+            return result
+
+        def take_all() -> None:
+            try:
+                while True:
+                    take(next_result())
+            except (OSError, ValueError, http.client.HTTPException) as error:
+                end(error)
+
+        def close() -> None:
+            with contextlib.suppress(OSError):
+                stream.shutdown(socket.SHUT_RDWR)
+
+        next_result()
+        stream.settimeout(None)
+        threading.Thread(target=take_all, daemon=True).start()
+        return close
 
 
 def change_members(action: str, ip: str, other: str) -> None:

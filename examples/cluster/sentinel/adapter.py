@@ -1,41 +1,28 @@
 """Redis behind a sentinel. Replication is asynchronous, so a failover loses acknowledged writes."""
 
+import functools
 from typing import Any
 
-import causalcheck
+from causalcheck import nodes
+from causalcheck.api import Environment, serve
 from resp import Connection
 
 
 def find_primary() -> str:
-    sentinel = Connection(causalcheck.nodes("sentinel")[0], timeout=2)
-    return ":".join(sentinel.ask("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "main"))
+    return ":".join(Connection(nodes("sentinel")[0], timeout=2).ask("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "main"))
 
 
-class Redis:
+def verbs() -> dict[str, Any]:
     """One client. It stays with its primary until a call fails, and then CausalCheck connects again."""
-
-    def __init__(self) -> None:
-        self.node = find_primary()
-        self.connection: Connection | None = None
-
-    def ask(self, *words: str) -> Any:
-        self.connection = self.connection or Connection(self.node)
-        return self.connection.ask(*words)
-
-    def connect(self, _client: str) -> "Redis":
-        return Redis()
-
-    def put(self, key: str, value: str) -> None:
-        self.ask("SET", key, value)
-
-    def get(self, key: str) -> Any:
-        return self.ask("GET", key)
-
-    def get_at(self, node: str, key: str) -> Any:
-        return Connection(node, timeout=2).ask("GET", key)
-
-    def find_leader(self) -> str:
-        return find_primary()
+    primary = functools.cache(lambda: Connection(find_primary(), timeout=2))
+    return {"put": lambda key, value: primary().ask("SET", key, value),
+            "get": lambda key: primary().ask("GET", key),
+            "delete": lambda key: primary().ask("DEL", key)}
 
 
-causalcheck.serve(Redis())
+def make(_env: Environment) -> dict[str, Any]:
+    return {**verbs(), "connect": lambda _client: verbs(), "find_leader": find_primary,
+            "get_at": lambda node, key: Connection(node, timeout=2).ask("GET", key)}
+
+
+serve(make)
