@@ -10,7 +10,7 @@ function verbs(points, rows, save = () => {}) {
     async put(key, value) {
       points.sometimes('overwrites', rows.has(key));
       points.sometimes('overflows', rows.size > Number(process.env.ROOM ?? 0));
-      const fails = points.buggify('write fails');
+      const fails = points.buggify(process.env.POINT ?? 'write fails');
       if (!fails || process.env.BUG) rows.set(key, value);
       if (fails) throw new Rejected('the disk is full');
       save();

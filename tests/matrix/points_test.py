@@ -34,6 +34,14 @@ class Hosts(PointsTest):
             with self.subTest(host):
                 self.finds(f"{NODE} {host}", f"--faults {faults} --events 20")
 
+    def test_the_point_that_a_failure_needs_is_in_its_fingerprint(self):
+        def fingerprint(point, seed):
+            flags = f"--seed {seed} --runs 200 --jobs 1 --faults none --events 20 --confirm-time 0 {UNTIMED}"
+            return self.result(f"fuzz 'exec:BUG=1 POINT={point} {NODE} network' {flags}", 1)["violations"][0]["fingerprint"]
+
+        self.assertEqual(fingerprint("full", 1), fingerprint("full", 500))
+        self.assertNotEqual(fingerprint("full", 1), fingerprint("torn", 1))
+
     def test_python(self):
         for host in "threads", "simulated", "network":
             with self.subTest(host):
