@@ -20,7 +20,7 @@ def verbs() -> dict[str, Any]:
             connection.cache_clear()
         with connection().cursor() as cursor:
             cursor.execute(statement, arguments)
-            return cursor.fetchall() if cursor.description else []
+            return list(cursor.fetchall()) if cursor.description else []
 
     insert = "INSERT INTO pairs VALUES (%s, %s) ON CONFLICT (key) DO "
     return {"put": lambda key, value: ask(insert + "UPDATE SET value = excluded.value", key, value),

@@ -3,8 +3,8 @@
 import contextlib
 from typing import Any
 
-import boto3
-from botocore.config import Config
+import boto3  # type: ignore[import]
+from botocore.config import Config  # type: ignore[import]
 from causalcheck import nodes
 from causalcheck.api import Environment, serve
 
