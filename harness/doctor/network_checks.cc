@@ -134,6 +134,9 @@ void network_errors(ExaminedBackend& examined) {
             : "it does not declare how it reaches a server, so no proxy can be inserted (Proxied "
               "in harness/faults/proxied.h)"};
   }
+  examined.reset("network");
+  if (!proxied->shared_links().empty())
+    throw CheckSkipped{"its clients share their connections; test it with --faults"};
   for (const Trouble& trouble : kTroubles) {
     ClientLinks links;
     examined.reset("network");

@@ -110,6 +110,7 @@ TEST_P(ServerErrors, AreNeitherCorruptionNorFailure) {
   Proxied* const proxied = powers_of(*backend).proxied;
   if (proxied == nullptr) GTEST_SKIP() << "it has no server";
   ASSERT_TRUE(backend->reset({"server-errors", {"x", "y"}}).has_value());
+  if (!proxied->shared_links().empty()) GTEST_SKIP() << "it has a proxy of its own";
   proxied->use_routes(&front);
   SteadyRuntime runtime;
   const auto soon = [&] { return runtime.now() + std::chrono::seconds(20); };
