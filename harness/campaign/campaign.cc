@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "harness/campaign/artifacts.h"
+#include "harness/campaign/campaign_job.h"
 #include "harness/campaign/evidence_planner.h"
 #include "harness/campaign/intermission.h"
 #include "harness/campaign/subject.h"
@@ -35,24 +36,7 @@ class Campaign {
   CampaignResult run();
 
  private:
-  struct Job {
-    CampaignSummary summary{};
-    std::map<std::string, FoundViolation> found{};  // by fingerprint
-    std::optional<FoundViolation> error{};
-    AllExamples examples{};
-    std::vector<KnownFailure> known{};
-    std::vector<std::string> problems{};
-    BackendDeclaration declared{};
-    std::uint32_t overdue = 0;  // runs in a row that did not end in their time
-    bool has_leaked = false;
-    std::uint64_t seed = 0;                    // that it has selected
-    std::optional<std::uint64_t> last_seed{};  // of its last run
-    // For the progress; written by the job alone.
-    alignas(64) std::atomic<std::uint64_t> runs{0};
-    std::atomic<std::uint64_t> events{0};
-    std::atomic<std::uint64_t> broke{0};
-    std::atomic<std::uint64_t> faults{0};
-  };
+  using Job = CampaignJob;
 
   bool make_workers();
   bool join_later(std::uint32_t number);
@@ -155,7 +139,8 @@ bool Campaign::join_later(std::uint32_t number) {
     const bool is_too_late = !options_.time || elapsed() > *options_.time * 3 / 4;
     if (has_ended_ || stopped() || is_too_late) return false;
     if (options_.so_far) intermission_.attend();
-    std::this_thread::sleep_for(kLoadPollInterval);
+    std::unique_lock lock(mutex_);
+    done_.wait_for(lock, kLoadPollInterval, [this] { return has_ended_.load(); });
   }
   auto made = subject_->make_worker(options_);
   if (made.has_value()) workers_[number] = *std::move(made);
@@ -164,27 +149,11 @@ bool Campaign::join_later(std::uint32_t number) {
   return workers_[number] != nullptr;
 }
 
-// As if the first job had made all those runs.
 void Campaign::go_on_from(const CampaignResult& earlier) {
-  Job& job = *jobs_.front();
-  job.summary = earlier.summary;
-  job.summary.ran_out_of_time = false;
-  job.examples = earlier.examples;
-  job.problems = earlier.problems;
+  jobs_.front()->go_on_from(earlier);
   unknown_folders_ = earlier.unknown_folders;
   unknown_runs_ = unknown_folders_.size();
   has_error_ = !earlier.errors.empty();
-  if (has_error_) job.error = earlier.errors.front();
-  for (const FoundViolation& found : earlier.found) job.found[found.fingerprint] = found;
-  for (KnownFailure& known : job.known) {
-    for (const KnownFailure& was : earlier.known) {
-      if (was.fingerprint == known.fingerprint) known.merge(was);
-    }
-  }
-  job.runs = earlier.summary.runs;
-  job.events = earlier.summary.events;
-  job.broke = earlier.summary.broke;
-  for (const FaultTally& fault : earlier.summary.faults) job.faults += fault.fired;
   began_ -= earlier.elapsed;
   next_ = earlier.seeds_done;
   subject_->restore(earlier);

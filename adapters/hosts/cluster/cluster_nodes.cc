@@ -12,7 +12,6 @@
 #include <map>
 #include <sstream>
 #include <system_error>
-#include <thread>
 
 #include "adapters/hosts/cluster/run_to_exit.h"
 #include "adapters/hosts/exec/crash_text.h"
@@ -20,6 +19,7 @@
 #include "adapters/support/servers/programs.h"
 #include "harness/formats/json/json_text.h"
 #include "harness/run/interrupted.h"
+#include "harness/run/schedule/steady_runtime.h"
 #include "harness/support/files/file_descriptor.h"
 #include "harness/support/secrets.h"
 #include "harness/support/text/shell_word.h"
@@ -299,7 +299,7 @@ std::optional<std::string> ClusterNodes::starved_node() const {
   constexpr std::chrono::milliseconds kSample{500};
   std::vector<WaitsOfThreads> before;
   for (const auto& one : set_.servers) before.push_back(waits_for_processor(one->processes()));
-  std::this_thread::sleep_for(kSample);
+  SteadyRuntime().sleep_until(kSample);
   for (std::size_t node = 0; node < before.size(); ++node) {
     for (const auto& [thread, waited] : waits_for_processor(server(node).processes())) {
       const auto earlier = before[node].find(thread);
