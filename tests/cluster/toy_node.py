@@ -61,6 +61,7 @@ class Handler(socketserver.StreamRequestHandler):
             line += '"]'
         key, *value = json.loads(line)
         if after_restart == "exits-later":
+            time.sleep(1)  # a client may reach the port before CausalCheck has seen that it is open
             os._exit(int(os.environ["CODE"]))
         is_loading = after_restart == "loads" and time.monotonic() < started + 0.5
         if is_loading or after_restart == "refuses" or (after_restart == "read-only" and value):
