@@ -48,7 +48,7 @@ class Recovery(ClusterTest):
         self.plan(self.toy(nodes=2))
         replay = "causalcheck replay plan.json --env TOY=exits-later --times"
         self.assertIn("ended with exit code 3", self.sh(f"{replay} 1", 1, CODE="3"))
-        self.sh(f"{replay} 2", 2, CODE="137")  # as a shell reports SIGKILL
+        self.sh(f"{replay} 2 --stall-timeout 4s", 2, CODE="137")  # as a shell reports SIGKILL
         # A server also exits with 0 when its user stops it.
         self.sh(f"{replay} 1", 2, CODE="0")
         self.assertIn("ended with exit code 0", self.sh(f"{replay} 2", 1, CODE="0"))
