@@ -3,6 +3,7 @@
 With GAPS it sends numbered datagrams to its peers, and notes in that file from whom it missed some.
 """
 
+import contextlib
 import itertools
 import json
 import os
@@ -53,6 +54,10 @@ def compact_and_exit(*_: object) -> None:
 
 
 class Handler(socketserver.StreamRequestHandler):
+    def reply_early(self) -> None:
+        with contextlib.suppress(OSError):  # the usual reply has come first, and closed the connection
+            self.request.sendall(b"null\n")
+
     def handle(self) -> None:
         line = self.rfile.readline().decode(errors="replace")
         if not line.endswith("\n"):
@@ -70,10 +75,8 @@ class Handler(socketserver.StreamRequestHandler):
             with open(os.environ["ACCESS_LOG"], "a") as access:
                 print(key, file=access)
         with lock:
-            if value and bug == "replies-first":
-                values[key] = value[0]
-                self.wfile.write(b"null\n")
-                return append(key, value[0])
+            if value and bug == "replies-when-slow":
+                threading.Timer(0.015, self.reply_early).start()
             if value and (bug != "fills-up" or next(writes) < 2000):
                 append(key, value[0])
                 values[key] = value[0]
