@@ -143,9 +143,9 @@ bool Campaign::join_later(std::uint32_t number) {
     done_.wait_for(lock, kLoadPollInterval, [this] { return has_ended_.load(); });
   }
   auto made = subject_->make_worker(options_);
-  if (made.has_value()) workers_[number] = *std::move(made);
   if (made.has_error() && !stopped())
     note_problem(*jobs_[number], "a further job did not start: " + made.error().text);
+  if (made.has_value()) workers_[number] = *std::move(made);
   return workers_[number] != nullptr;
 }
 
