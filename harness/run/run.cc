@@ -342,7 +342,7 @@ Declaration Runner::Parts::declaration_of(const Plan& plan) const {
       checked_in(plan, options_.settings, promises_of(declared_), offer["contract"]);
   if (options_.settings.may_lack_contract && simulation_ != nullptr)
     checked = with_contract(checked, offer["contract"]);
-  if (folder_ != nullptr && meets_disk_faults(plan))
+  if (folder_ != nullptr && !(faults_of(plan.faults) & kFaultsOfFolder).empty())
     checked.claims.insert(Guarantee::kAvailability);
   if (disk_ == nullptr || !faults_of(plan.faults).contains(FaultKind::kCorruption) ||
       disk_->disk_traits().detects_corruption) {
