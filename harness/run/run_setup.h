@@ -18,7 +18,7 @@ namespace causalcheck {
 /// so that a failure that depends on the length of a key also shows in a replay.
 [[nodiscard]] std::string padded_run_id(const std::string& prefix, std::uint64_t number);
 
-/// Whether the plan arms a crash or a power loss.
+/// Whether the plan arms a fault for which the file calls of a folder have to be watched.
 [[nodiscard]] bool meets_disk_faults(const Plan& plan);
 
 /// How long a store may need to serve again after all faults have healed.
