@@ -24,7 +24,9 @@ if(NOT output MATCHES "exec:build/my_store_adapter: holds")
 endif()
 
 # The pages on adapters and on the library, followed as a user would.
-must(${CMAKE_COMMAND} -E env "PATH=${WORK}/prefix/bin:$ENV{PATH}" CMAKE_PREFIX_PATH=${WORK}/prefix
-     CMAKE_GENERATOR=${GENERATOR} CXX=${COMPILER} "CXXFLAGS=${FLAGS}"
-     ${MANUAL_TEST} --installed ${SOURCE}/../../docs/reference/older-adapters.md
+set(as_a_user ${CMAKE_COMMAND} -E env "PATH=${WORK}/prefix/bin:$ENV{PATH}" CMAKE_PREFIX_PATH=${WORK}/prefix
+              CMAKE_GENERATOR=${GENERATOR} CXX=${COMPILER} "CXXFLAGS=${FLAGS}")
+must(${as_a_user} ${MANUAL_TEST} --installed ${SOURCE}/../../docs/reference/older-adapters.md
      ${SOURCE}/../../docs/reference/library.md ${SOURCE}/../../docs/guide/start.md)
+# This page shows its counterexamples, so it gets fixed seeds. A test that is to fail ends early.
+must(${as_a_user} CAUSALCHECK_SEED=1 CAUSALCHECK_RUNS=1000 ${MANUAL_TEST} --installed ${SOURCE}/../../docs/guide/cpp.md)
