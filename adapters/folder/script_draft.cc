@@ -116,7 +116,7 @@ bool is_within_limits(const Invocation& call, const ScriptRules& rules) {
     return false;
   if (rules.has_repeats || !first.is_list()) return true;
   std::multiset<Datum> keys;
-  static_cast<void>(with_keys(call, [&keys](const Datum& key) { return *keys.insert(key); }));
+  visit_keys(call, [&keys](const Datum& key) { keys.insert(key); });
   return std::adjacent_find(keys.begin(), keys.end()) == keys.end();
 }
 

@@ -62,7 +62,6 @@ void add_features_of(const Invocation& call, Features& features) {
   const auto note = [&features](ScriptFeature (*feature_of)(const Datum&)) {
     return [&features, feature_of](const Datum& datum) {
       if (!is_plain(datum)) features.insert(feature_of(datum));
-      return datum;
     };
   };
   const bool is_basic = call.verb == ApiVerb::kPut || call.verb == ApiVerb::kGet;
@@ -72,7 +71,8 @@ void add_features_of(const Invocation& call, Features& features) {
     features.insert(named_feature(FeatureKind::kRange, "range " + name, name));
   }
   if (call.on.is_text()) features.insert(named_feature(FeatureKind::kNamespaces, "namespaces"));
-  static_cast<void>(with_values(with_keys(call, note(&feature_of_key)), note(&feature_of_value)));
+  visit_keys(call, note(&feature_of_key));
+  visit_values(call, note(&feature_of_value));
 }
 
 Features features_of(const Plan& plan) {

@@ -12,15 +12,12 @@
 namespace causalcheck {
 namespace {
 
-/// `each` is with_keys or with_values.
+/// `each` is visit_keys or visit_values.
 template <class Predicate>
-bool all_arguments(Invocation (*each)(Invocation, const DatumEdit&), const Invocation& call,
+bool all_arguments(void (*each)(const Invocation&, const DatumVisit&), const Invocation& call,
                    const Predicate& holds) {
   bool all = true;
-  static_cast<void>(each(call, [&](const Datum& one) {
-    all = all && holds(one);
-    return one;
-  }));
+  each(call, [&](const Datum& one) { all = all && holds(one); });
   return all;
 }
 
@@ -43,8 +40,8 @@ bool has_declared_types(const History& history) {
       return is_declared_value(value, contract) ||
              (value.is_null() && call.invocation.verb == ApiVerb::kPutIf);
     };
-    return all_arguments(&with_keys, call.invocation, is_key) &&
-           all_arguments(&with_values, call.invocation, is_value);
+    return all_arguments(&visit_keys, call.invocation, is_key) &&
+           all_arguments(&visit_values, call.invocation, is_value);
   });
 }
 
@@ -52,7 +49,7 @@ bool has_declared_types(const History& history) {
 bool relies_on_difference(const Invocation& call, const TableOffer& was, const TableOffer& now) {
   const auto differs = [&](auto field) { return was.contract.*field != now.contract.*field; };
   const auto is_plain_key = [](const Datum& key) { return is_plain(key); };
-  if (!was.contract.has_keys_of(now.contract) && !all_arguments(&with_keys, call, is_plain_key))
+  if (!was.contract.has_keys_of(now.contract) && !all_arguments(&visit_keys, call, is_plain_key))
     return true;
   if (opens_watch(call.verb)) return differs(&ContractTerms::watch);
   switch (call.verb) {

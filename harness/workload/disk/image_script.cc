@@ -50,10 +50,10 @@ void add_reads_of_map(const ApiMenu& menu, ShapeDraws& draws, ImageScript& scrip
     const Invocation& call = script.calls[i].invocation;
     if (!row_of(call.verb).names_keys()) continue;
     const Datum space = call.on.is_text() ? call.on : Datum();
-    static_cast<void>(with_keys(call, [&](const Datum& key) {
+    visit_keys(call, [&](const Datum& key) {
       if (i >= script.aging_calls) recent.emplace(space, key);
-      return keys.emplace(space, key).first->second;
-    }));
+      keys.emplace(space, key);
+    });
   }
   if (keys.empty()) return;
   const auto& [last_space, last_key] = *keys.rbegin();

@@ -56,6 +56,23 @@ struct ArgumentEdits {
   }
 };
 
+/// `with` is with_keys or with_values, and `plain` the kind of argument that is one of those.
+void visit_arguments(const Invocation& call, Invocation (*with)(Invocation, const DatumEdit&),
+                     ApiArgument plain, const DatumVisit& visit) {
+  const ApiVerbRow& row = row_of(call.verb);
+  for (std::size_t i = 0; i < row.argument_count(); ++i) {
+    if (row.argument(i) == ApiArgument::kKey || row.argument(i) == ApiArgument::kValue) continue;
+    static_cast<void>(with(call, [&visit](const Datum& one) {
+      visit(one);
+      return one;
+    }));
+    return;
+  }
+  for (std::size_t i = 0; i < row.argument_count(); ++i) {
+    if (row.argument(i) == plain) visit(call.arguments.at(i));
+  }
+}
+
 Datum with_bounds(const Datum& range, const DatumEdit& edit) {
   Datum::Members members = range.members();
   for (auto& [name, member] : members) {
@@ -78,6 +95,14 @@ Invocation with_values(Invocation call, const DatumEdit& edit) {
   ArgumentEdits edits;
   edits.value = edit;
   return edits.applied_to(std::move(call));
+}
+
+void visit_keys(const Invocation& call, const DatumVisit& visit) {
+  visit_arguments(call, &with_keys, ApiArgument::kKey, visit);
+}
+
+void visit_values(const Invocation& call, const DatumVisit& visit) {
+  visit_arguments(call, &with_values, ApiArgument::kValue, visit);
 }
 
 Invocation with_all_keys(Invocation call, const TableOffer& offer, const DatumEdit& edit) {

@@ -13,6 +13,10 @@ using DatumEdit = std::function<Datum(const Datum&)>;
 /// `call` with `edit` applied to each of its keys, bounds and prefixes, or to each of its values.
 [[nodiscard]] Invocation with_keys(Invocation call, const DatumEdit& edit);
 [[nodiscard]] Invocation with_values(Invocation call, const DatumEdit& edit);
+/// Shows `visit` the same keys, or values, without making another call.
+using DatumVisit = std::function<void(const Datum&)>;
+void visit_keys(const Invocation& call, const DatumVisit& visit);
+void visit_values(const Invocation& call, const DatumVisit& visit);
 /// As `with_keys`, also for those of the operations in `offer`.
 [[nodiscard]] Invocation with_all_keys(Invocation call, const TableOffer& offer,
                                        const DatumEdit& edit);

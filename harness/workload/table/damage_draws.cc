@@ -21,8 +21,7 @@ std::vector<std::pair<Datum, Datum>> places_written_in(const CallScript& script)
     if (!entry.is(Verb::kInvoke) || !entry.writes() || !row_of(call.verb).names_keys()) continue;
     // A step of a transaction may have a key that the store rejects.
     if (call.on.is_number()) continue;
-    static_cast<void>(
-        with_keys(call, [&](const Datum& key) { return all.emplace(call.on, key).first->second; }));
+    visit_keys(call, [&](const Datum& key) { all.emplace(call.on, key); });
   }
   std::vector<std::pair<Datum, Datum>> some;
   std::size_t number = 0;

@@ -207,8 +207,7 @@ void FaultDraws::read_back() {
     if (!row_of(call.verb).writes || !row_of(call.verb).names_keys()) continue;
     if (std::ranges::count(menu_.pools.rejected_puts, call.arguments) > 0) continue;
     const Datum space = call.on.is_text() ? call.on : Datum();
-    static_cast<void>(
-        with_keys(call, [&](const Datum& key) { return keys.emplace(space, key).first->second; }));
+    visit_keys(call, [&](const Datum& key) { keys.emplace(space, key); });
   }
   for (const auto& [space, key] : keys) {
     plan_.script.push_back(

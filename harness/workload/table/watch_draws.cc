@@ -67,8 +67,7 @@ void WatchDraws::note_new_calls() {
         });
     std::vector<Datum> keys;
     if (entry.is(Verb::kInvoke) && row_of(call.verb).writes) {
-      static_cast<void>(
-          with_keys(call, [&keys](const Datum& key) { return keys.emplace_back(key); }));
+      visit_keys(call, [&keys](const Datum& key) { keys.push_back(key); });
     }
     for (Drawn& watch : watches_) {
       // A fault may end a watch, so it is resumed in any case. After a restart a new one is opened.
