@@ -88,10 +88,13 @@ Report recorded_report(const CampaignOptions& options, const FoundViolation& fou
 }
 
 // The recorded run's page once more, with what it was shrunk to: opening with that, if it fails
-// reliably. Errors: as reading and writing files have them.
+// reliably. `kept` is that run, if it is still in memory. Errors: as reading and writing files have
+// them.
 Attempt<void> show_both(const CampaignOptions& options, const FoundViolation& found,
-                        const ShrinkResult& shrunk, std::string_view commands) {
-  const Attempt<HistoryFile> recorded = read_history(found.folder + "/history.jsonl");
+                        std::optional<HistoryFile> kept, const ShrinkResult& shrunk,
+                        std::string_view commands) {
+  const Attempt<HistoryFile> recorded =
+      kept ? *std::move(kept) : read_history(found.folder + "/history.jsonl");
   if (!recorded) return recorded.error();
   const Report report = recorded_report(options, found, recorded->history);
   HtmlReport page{artifact_name(options.plan.backend, found.seed),
@@ -414,16 +417,12 @@ void note_shrunk(FoundViolation& found, const ShrinkSearch& search, const Shrink
 }
 
 /// Writes the files that tell of the shrunk run in `found.shrunk_folder`, which has its artifact.
-Attempt<void> describe_shrunk(const CampaignOptions& options, const FoundViolation& found,
-                              const ShrinkResult& shrunk, std::string_view commands) {
+Attempt<void> describe_shrunk(const CampaignOptions& options, const FoundViolation& found) {
   const auto told =
       write_run_facts(found.shrunk_folder, run_facts(options.plan.backend, found.command));
   if (!told) return told;
-  if (!found.shrunk_replays.doubt().empty()) {
-    const auto kept = write_replays(found.shrunk_folder, found.shrunk_replays);
-    if (!kept) return kept;
-  }
-  return show_both(options, found, shrunk, commands);
+  if (found.shrunk_replays.doubt().empty()) return {};
+  return write_replays(found.shrunk_folder, found.shrunk_replays);
 }
 
 /// A shrunk run as it was saved, and how it fared when it was read from its files.
@@ -529,12 +528,14 @@ Attempt<void> shrink_one(const CampaignOptions& options, Backend* backend,
     steps = fresh->steps;
   }
   const bool on_threads = result.declared.execution == Execution::kThreads;
+  std::optional<HistoryFile> recorded = found.plan_run;
   note_shrunk(found, search, shrunk, on_threads);
   if (found.shrunk_comes_first()) add_step_notes(steps, found.notes);
   if (!confirmed->folder) return confirmed->folder.error();
   if (confirmed->folder->empty()) return {};
   found.shrunk_folder = *confirmed->folder;
-  const Attempt<void> described = describe_shrunk(options, found, shrunk, commands);
+  Attempt<void> described = describe_shrunk(options, found);
+  if (described) described = show_both(options, found, std::move(recorded), shrunk, commands);
   if (!described) return described;
   if (found.shrunk_comes_first()) {
     const Attempt<std::string> test = write_regression_test(

@@ -23,6 +23,7 @@ bool is_listing(const ApiCall& call) {
 }
 
 std::size_t listings_per_request(std::span<const ApiCall> calls) {
+  if (std::ranges::none_of(calls, is_listing)) return 1;
   std::size_t bytes = 1;
   for (const ApiCall& call : calls) {
     if (row_of(call.invocation.verb).writes) bytes += json_bytes_of(call.invocation.arguments);

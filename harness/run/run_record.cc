@@ -97,9 +97,8 @@ Plan LastRun::script_plan(const Plan& plan) const {
 HistoryHeader header_of_run(const Plan& plan) {
   HistoryHeader header;
   header.seed = plan.seed;
-  header.plan_hash = plan_hash(plan);
   header.run = std::string(RunTag(run_id(plan)).text());
-  header.config = plan_to_config(plan);
+  header.config = plan_to_config(plan, &header.plan_hash);
   header.faults = plan.faults;
   return header;
 }

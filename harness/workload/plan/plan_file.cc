@@ -335,7 +335,12 @@ Attempt<LoadedPlan> read_plan(const std::string& path) {
   return loaded;
 }
 
-std::string plan_to_config(const Plan& plan) { return dumped(Json{{"plan", plan_and_hash(plan)}}); }
+std::string plan_to_config(const Plan& plan, std::string* hash) {
+  Json config;
+  config["plan"] = plan_and_hash(plan);
+  if (hash != nullptr) *hash = config["plan"]["hash"].get<std::string>();
+  return dumped(config);
+}
 
 Attempt<LoadedPlan> plan_of_config(std::string_view config) {
   if (config.empty())

@@ -30,11 +30,12 @@ bool is_plain_key(std::string_view key) {
 /// Numbers the starts and ends of `run`, whose entries all have them, from `next` on.
 void renumber(std::span<ScriptEntry> run, Position& next) {
   std::vector<std::tuple<Position, std::size_t, Position*>> places;
+  places.reserve(2 * run.size());
   for (ScriptEntry& entry : run) {
     places.emplace_back(entry.start, places.size(), &entry.start);
     places.emplace_back(std::max(entry.start, entry.end), places.size(), &entry.end);
   }
-  std::ranges::sort(places);
+  if (!std::ranges::is_sorted(places)) std::ranges::sort(places);
   for (ScriptEntry& entry : run) {
     if (entry.sent == 0) continue;
     const auto after = std::ranges::upper_bound(
@@ -45,7 +46,8 @@ void renumber(std::span<ScriptEntry> run, Position& next) {
   for (ScriptEntry& entry : run) {
     if (entry.sent <= entry.start || entry.sent >= entry.end) entry.sent = 0;
   }
-  std::ranges::sort(run, {}, &ScriptEntry::start);
+  if (!std::ranges::is_sorted(run, {}, &ScriptEntry::start))
+    std::ranges::sort(run, {}, &ScriptEntry::start);
 }
 
 std::string problem_with_steps(const ScriptEntry& entry) {
