@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <utility>
 
 #include "checker/error_facts.h"
@@ -101,7 +102,8 @@ std::vector<std::string> advice_on(const model::Failure& failure, const History&
   }
   const bool is_gone =
       call.invocation.verb == ApiVerb::kGet && call.reply.is_ok() && call.reply.result.is_null();
-  if (is_gone && history.faults.empty() && !call.node && failure.mismatch.cause &&
+  if (is_gone && failure.race.empty() && history.faults.empty() && !call.node &&
+      failure.mismatch.cause &&
       history.api_calls[*failure.mismatch.cause].invocation.verb == ApiVerb::kPut &&
       !contract.is_persistent && !contract.capacity) {
     advice.emplace_back("if this store is a cache, declare its capacity, or evicts: true");
@@ -231,6 +233,17 @@ std::vector<ShownCall> shortened_calls(std::vector<ShownCall> calls) {
   return excerpt_of(calls, kept);
 }
 
+/// Such a row gets a line of its own, which would otherwise hide how many keys there are.
+bool begins_row_of_one_key(std::size_t first, const std::vector<ApiCall>& all) {
+  constexpr std::size_t kCallsMin = 32;
+  const Invocation& like = all[first].invocation;
+  return all.size() - first >= kCallsMin &&
+         std::ranges::all_of(std::span(all).subspan(first, kCallsMin), [&](const ApiCall& call) {
+           return call.invocation.verb == like.verb &&
+                  call.invocation.arguments.at(0) == like.arguments.at(0);
+         });
+}
+
 /// The last call of the row of like calls that begins at `first` and ends before `until`. `first`
 /// itself if they are few. Only a row of puts or deletes may hide a call that `failure` involves.
 std::size_t end_of_fill(std::size_t first, Position until,
@@ -242,12 +255,16 @@ std::size_t end_of_fill(std::size_t first, Position until,
   for (const FaultWindow& fault : history.faults) {
     if (fault.start > all[first].start) until = std::min(until, fault.start);
   }
+  const bool is_of_one_key = begins_row_of_one_key(first, all);
   std::size_t end = first;
   for (; end < all.size() && all[end].reply.is_ok() && all[end].end < until; ++end) {
     const Invocation& call = all[end].invocation;
     const bool is_alike = call.verb == like.verb && call.way == like.way && call.on == like.on;
     if (!is_alike || all[end].client != all[first].client) break;
     if (!hides_any && failure->involves(end)) break;
+    if (is_of_one_key ? call.arguments.at(0) != like.arguments.at(0)
+                      : begins_row_of_one_key(end, all))
+      break;
   }
   return end - first < kFillCallsMin ? first : end - 1;
 }

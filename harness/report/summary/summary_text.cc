@@ -305,7 +305,8 @@ std::string shrunk_sizes(const FoundViolation& found) {
     return fmt::format("{} to {}", counted(found.events, "event"), grouped(found.shrunk_events));
   }
   return fmt::format(
-      "{} to {}{}", counted(found.calls, "call"), grouped(found.shrunk_calls),
+      "{} to {}{}{}", counted(found.calls, "call"), grouped(found.shrunk_calls),
+      found.shrunk_calls > found.calls ? " (bulk writes became single calls)" : "",
       found.shrunk_faults == 0 ? "" : " and " + counted(found.shrunk_faults, "fault"));
 }
 
