@@ -125,6 +125,19 @@ class Shrunk(Failures):
         self.assertEqual((found["shrunk"]["calls"], found["shrunk"]["finished"]), (24, True))
         self.assertIn(": 22 calls\n  maintain()", found["counterexample"])
 
+    def test_a_bug_of_a_rewritten_log_shrinks_to_a_fill_and_overwrites(self):
+        self.write("a.js", API + """// Once its log has 200 entries more than twice the keys, a store of at least 40 keys loses the last one.
+        serve(() => {
+          const rows = new Map();
+          let logged = 0;
+          const log = () => { if (++logged > 2 * rows.size + 200 && rows.size >= 40) rows.delete([...rows.keys()].sort().at(-1)); };
+          return {put(key, value) { rows.set(key, value); log(); }, delete(key) { rows.delete(key); log(); }, get: (key) => rows.get(key),
+                  contract: {keys: ['plain']}};
+        }, {disposable: true});""")
+        found = self.shrunk("a.js")
+        self.assertEqual(found["shrunk"]["calls"], 2 * 40 + 201 + 1)
+        self.assertRegex(found["counterexample"], r'put\("k01", "v1"\) ... put\("k40", "v40"\): 40 calls\n  put\("k01", "v41"\) ... .*: 241 calls\n')
+
     def test_a_failure_of_convergence_does_not_shrink_to_a_slow_repair(self):
         store = f"{SOURCE}/tests/network/last_writer.js eventual repairs-slowly"
         found = self.shrunk(f"{store} repairs-no-overwrites", "--faults loss --shrink-runs 60")

@@ -33,8 +33,7 @@ std::vector<CallScript> with_gets_for_last_call(const CallScript& script) {
   for (const ScriptEntry& entry : row.reach == ApiReach::kKey ? CallScript{last} : script) {
     const ApiVerbRow& other = row_of(entry.invocation.verb);
     if (!other.takes(ApiArgument::kKey) && other.group != ApiGroup::kBulk) continue;
-    static_cast<void>(
-        with_keys(entry.invocation, [&keys](const Datum& key) { return *keys.insert(key).first; }));
+    visit_keys(entry.invocation, [&keys](const Datum& key) { keys.insert(key); });
   }
   const Datum place = last.invocation.on.is_text() ? last.invocation.on : Datum();
   CallScript reading(script.begin(), script.end() - 1);
@@ -110,14 +109,16 @@ Plan plainest_failure(Plan plan, const std::function<bool(const Plan&)>& fails,
   constexpr int kTrialsMax = 200;
   const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(10);
   int trials = 0;
-  const auto try_first = [&](std::vector<CallScript> scripts) {
-    if (scripts.empty() || scripts.front().empty()) return false;
+  const auto attempt = [&](CallScript script) {
+    if (script.empty()) return false;
     ++trials;
-    Plan candidate = plan;
-    candidate.script = std::move(scripts.front());
-    if (!fails(candidate)) return false;
-    plan = std::move(candidate);
-    return true;
+    plan.script.swap(script);
+    if (fails(plan)) return true;
+    plan.script.swap(script);
+    return false;
+  };
+  const auto try_first = [&](std::vector<CallScript> scripts) {
+    return !scripts.empty() && attempt(std::move(scripts.front()));
   };
   const auto size = [&] {
     return trials < kTrialsMax && std::chrono::steady_clock::now() < until ? plan.script.size() : 0;
@@ -135,22 +136,26 @@ Plan plainest_failure(Plan plan, const std::function<bool(const Plan&)>& fails,
           [&](std::size_t first, std::size_t count) {
             if (is_sliver_of_fill(plan.script, first, count)) return;
             if (is_coarse && count < plan.script.size() / kPartsOfALife) return;
-            try_first({without(plan.script, first, count)});
+            attempt(without(plan.script, first, count));
           },
           is_coarse);
       is_stuck_life = is_coarse && 2 * size() > before && is_life();
     }
   };
   shrink_by_phases(plan.script,
-                   [&](const CallScript& one) { return size() > 0 && try_first({one}); });
+                   [&](CallScript one) { return size() > 0 && attempt(std::move(one)); });
   drop_calls();
   try_first(without_transactions(plan.script));
   const std::size_t last = plan.script.size() - 1;
+  // A get shows no more than another plain read has, but it needs no calls that lead up to it.
+  const Invocation& read = plan.script.back().invocation;
+  const bool was_plain_read = row_of(read.verb).only_reads_map() && !read.on.is_number();
   if (!try_first(with_gets_after_writes(plan.script)) &&
-      try_first(with_gets_for_last_call(plan.script)) && std::exchange(is_stuck_life, false)) {
+      try_first(with_gets_for_last_call(plan.script)) && is_stuck_life) {
+    is_stuck_life = was_plain_read;
     // Of the many gets, only the wrong one is needed.
     const std::size_t wrong = std::max(wrong_place(), last);
-    try_first({without(without(plan.script, wrong + 1, plan.script.size()), last, wrong - last)});
+    attempt(without(without(plan.script, wrong + 1, plan.script.size()), last, wrong - last));
   }
   trials = std::min(trials, kTrialsMax / 2);
   drop_calls();

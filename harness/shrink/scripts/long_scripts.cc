@@ -1,7 +1,9 @@
 #include "harness/shrink/scripts/long_scripts.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
+#include <ranges>
 #include <set>
 #include <string>
 #include <vector>
@@ -18,12 +20,16 @@ namespace {
 
 constexpr std::size_t kFewKeys = 16;
 constexpr std::size_t kPartsOfAFill = 32;
-
-using Try = std::function<bool(const CallScript&)>;
+constexpr std::size_t kCoarseParts = 8;
 
 bool is_put(const ScriptEntry& entry) {
   return entry.invocation.verb == ApiVerb::kPut && entry.faults.empty();
 }
+/// Whether it is such a call of the store itself, which needs no handle or namespace.
+bool is_plain(const ScriptEntry& entry, ApiVerb verb) {
+  return entry.invocation.verb == verb && entry.faults.empty() && entry.invocation.on.is_null();
+}
+bool is_plain_put(const ScriptEntry& entry) { return is_plain(entry, ApiVerb::kPut); }
 bool has_one_key(const ScriptEntry& entry) {
   return entry.is(Verb::kInvoke) && row_of(entry.invocation.verb).reach == ApiReach::kKey;
 }
@@ -60,14 +66,14 @@ CallScript without_calls(const CallScript& script, const Predicate& goes) {
   });
 }
 
-void drop_reads(const CallScript& best, const Try& attempt) {
+void drop_reads(const CallScript& best, const TryScript& attempt) {
   attempt(up_to_failure(best));
   attempt(without_calls(best, [](const ScriptEntry& entry) {
     return !entry.is_involved && !entry.writes() && row_of(entry.invocation.verb).only_reads_map();
   }));
 }
 
-void drop_kinds_of_calls(const CallScript& best, const Try& attempt) {
+void drop_kinds_of_calls(const CallScript& best, const TryScript& attempt) {
   const auto drop = [&](const auto& goes) {
     const CallScript shorter = without_calls(best, goes);
     if (shorter.size() < best.size() && attempt(reading_all(shorter, best)))
@@ -85,18 +91,81 @@ void drop_kinds_of_calls(const CallScript& best, const Try& attempt) {
   });
 }
 
+/// Looks for the least count below `fails` for which `attempt` succeeds, to within an eighth. With
+/// `is_exact` it goes on from there, unless one less is too few already.
+void bisect(std::size_t fails, bool is_exact, const std::function<bool(std::size_t)>& attempt) {
+  std::size_t passes = 0;
+  const auto narrow = [&](std::size_t count) { (attempt(count) ? fails : passes) = count; };
+  while (fails - passes > 1 + fails / kCoarseParts) narrow((passes + fails) / 2);
+  if (is_exact && fails - passes > 1) narrow(fails - 1);
+  while (is_exact && fails - passes > 1) narrow((passes + fails) / 2);
+}
+
 /// Keeps the calls on as few of the first `keys` as possible.
-void bisect_keys(const std::vector<Datum>& keys, const CallScript& best, const Try& attempt) {
+void bisect_keys(const std::vector<Datum>& keys, bool is_exact, const CallScript& best,
+                 const TryScript& attempt) {
   const CallScript whole = as_they_stand(best);
-  for (std::size_t passes = 0, fails = keys.size(); fails - passes > 1;) {
-    const std::size_t count = (passes + fails) / 2;
+  bisect(keys.size(), is_exact, [&](std::size_t count) {
     const std::set<Datum> gone(keys.begin() + static_cast<std::ptrdiff_t>(count), keys.end());
-    const CallScript shorter = without_calls(whole, [&](const ScriptEntry& entry) {
+    const auto goes = [&](const ScriptEntry& entry) {
       return has_one_key(entry) && gone.contains(key_in(entry));
-    });
-    (attempt(reading_all(shorter, whole)) ? fails : passes) = count;
-  }
+    };
+    return attempt(reading_all(without_calls(whole, goes), whole));
+  });
   drop_reads(best, attempt);
+}
+
+/// `script` with one put of each key at its start, in their order, and no other puts. Many bugs
+/// need a store of some size, however it came by that.
+CallScript with_fill_first(const CallScript& script) {
+  std::map<Datum, const ScriptEntry*> puts;
+  for (const ScriptEntry& entry : script) {
+    if (is_plain_put(entry)) puts.try_emplace(key_in(entry), &entry);
+  }
+  CallScript filled;
+  for (const auto& [key, put] : puts) filled.push_back(*put);
+  for (const ScriptEntry& entry : script) {
+    if (!is_plain_put(entry) || &entry == &script.back()) filled.push_back(entry);
+  }
+  return filled;
+}
+
+/// `script` as a fill with the keys that it leaves in the store, and then as many puts of the
+/// first one as make up `factor` times its writes. A log that is rotated or compacted counts those.
+CallScript as_fill_and_overwrites(const CallScript& script, double factor) {
+  const auto is_counted = [&](const ScriptEntry& entry) {
+    return (is_plain_put(entry) || is_plain(entry, ApiVerb::kDelete)) && &entry != &script.back();
+  };
+  std::map<Datum, const ScriptEntry*> left;
+  std::size_t writes = 0;
+  for (const ScriptEntry& entry : script | std::views::filter(is_counted)) {
+    ++writes;
+    left[key_in(entry)] = &entry;
+    if (!is_put(entry)) left.erase(key_in(entry));
+  }
+  if (left.empty()) return script;
+  CallScript plain;
+  for (const auto& [key, put] : left) plain.push_back(*put);
+  plain.resize(static_cast<std::size_t>(factor * static_cast<double>(writes)),
+               *left.begin()->second);
+  std::ranges::remove_copy_if(script, std::back_inserter(plain), is_counted);
+  return plain;
+}
+
+/// Keeps as few as possible of the puts that write the key of the put before them.
+void bisect_overwrites(const CallScript& best, const TryScript& attempt) {
+  const CallScript whole = as_they_stand(best);
+  const auto repeats = [&](const ScriptEntry& entry) {
+    if (&entry == &whole.front() || !is_put(entry)) return false;
+    const ScriptEntry& before = *std::prev(&entry);
+    return is_put(before) && key_in(before) == key_in(entry);
+  };
+  bisect(static_cast<std::size_t>(std::ranges::count_if(whole, repeats)), true,
+         [&](std::size_t count) {
+           std::size_t seen = 0;
+           return attempt(without_calls(
+               whole, [&](const auto& entry) { return repeats(entry) && ++seen > count; }));
+         });
 }
 
 CallScript with_sorted_fills(CallScript script) {
@@ -120,14 +189,25 @@ CallScript with_numbered_values(CallScript script) {
   return script;
 }
 
-void shrink(const CallScript& best, const Try& attempt) {
+void shrink(const CallScript& best, const TryScript& attempt) {
+  const auto rearrange = [&](const CallScript& other) {
+    const auto call = &ScriptEntry::invocation;
+    if (std::ranges::equal(other, best, {}, call, call) || !attempt(reading_all(other, best)))
+      return false;
+    drop_reads(best, attempt);
+    return true;
+  };
   drop_reads(best, attempt);
-  bisect_keys(put_keys(best), best, attempt);
+  const bool is_filled = rearrange(with_fill_first(best));
+  if (!is_filled) bisect_keys(put_keys(best), false, best, attempt);
   drop_kinds_of_calls(best, attempt);
-  if (attempt(reading_all(with_sorted_fills(best), best))) drop_reads(best, attempt);
-  bisect_keys(put_keys(best), best, attempt);
+  if (!is_filled && !rearrange(as_fill_and_overwrites(best, 1)) &&
+      !rearrange(as_fill_and_overwrites(best, 1.25)))
+    rearrange(with_sorted_fills(best));
+  bisect_keys(put_keys(best), true, best, attempt);
   const std::vector<Datum> keys = put_keys(best);
-  bisect_keys({keys.rbegin(), keys.rend()}, best, attempt);
+  bisect_keys({keys.rbegin(), keys.rend()}, true, best, attempt);
+  bisect_overwrites(best, attempt);
   if (const auto plain = with_plain_keys(best); !plain.empty()) attempt(plain.front());
   // A counter needs its digits.
   const auto counts = [](const auto& entry) {
@@ -139,14 +219,12 @@ void shrink(const CallScript& best, const Try& attempt) {
 }  // namespace
 }  // namespace long_scripts
 
-void shrink_long_script(const CallScript& best,
-                        const std::function<bool(const CallScript&)>& attempt) {
+void shrink_long_script(const CallScript& best, const TryScript& attempt) {
   if (long_scripts::put_keys(best).size() <= long_scripts::kFewKeys) return;
   if (!has_overlaps(best) || attempt(in_sequence(best))) long_scripts::shrink(best, attempt);
 }
 
-void drop_rare_calls(const CallScript& best,
-                     const std::function<bool(const CallScript&)>& attempt) {
+void drop_rare_calls(const CallScript& best, const TryScript& attempt) {
   constexpr std::size_t kRareCallsMax = 8;
   std::map<ApiVerb, std::size_t> counts;
   for (const ScriptEntry& entry : best) ++counts[entry.invocation.verb];

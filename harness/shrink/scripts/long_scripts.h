@@ -1,24 +1,22 @@
 #pragma once
 
 #include <cstddef>
-#include <functional>
 
-#include "harness/workload/plan/call_script.h"
+#include "harness/shrink/scripts/script_edits.h"
 
 // Shrinks a table's failure that needs many keys, as a split of a node or a full index does.
 //
 // Deleting calls one by one takes a run for each, and mostly fails: with one key less, another key
-// is the one that gets lost. So these passes drop whole kinds of calls, and then bisect the number
-// of keys while they read all keys back.
+// is the one that gets lost. So these passes drop whole kinds of calls, gather the puts in one
+// sorted fill, and then bisect the number of keys while they read all keys back.
 
 namespace causalcheck {
 
-/// `attempt(candidate)` makes the candidate the new `best` if it fails, and marks its calls.
-void shrink_long_script(const CallScript& best,
-                        const std::function<bool(const CallScript&)>& attempt);
+/// `best` is the script that `attempt` replaces, with its calls marked.
+void shrink_long_script(const CallScript& best, const TryScript& attempt);
 
 /// Tries to drop each call of the verbs that have only a few, which a sample would miss.
-void drop_rare_calls(const CallScript& best, const std::function<bool(const CallScript&)>& attempt);
+void drop_rare_calls(const CallScript& best, const TryScript& attempt);
 
 /// Whether a pass has gained enough. A long script has to lose a fiftieth, and any other only has
 /// to change. An empty `before` stands for the first pass.

@@ -50,7 +50,7 @@ CallScript without_fillers(const CallScript& script, const std::vector<std::size
   });
 }
 
-bool drop(const CallScript& best, const std::function<bool(const CallScript&)>& attempt) {
+bool drop(const CallScript& best, const TryScript& attempt) {
   std::vector<std::size_t> fillers = fillers_of(best);
   const bool is_long = best.size() > kLongList;
   const auto can_drop = [&](std::size_t count) {
@@ -79,7 +79,7 @@ bool drop(const CallScript& best, const std::function<bool(const CallScript&)>& 
 }  // namespace
 }  // namespace periods
 
-bool drop_periods(const CallScript& best, const std::function<bool(const CallScript&)>& attempt) {
+bool drop_periods(const CallScript& best, const TryScript& attempt) {
   return periods::drop(best, attempt);
 }
 

@@ -1,8 +1,6 @@
 #pragma once
 
-#include <functional>
-
-#include "harness/workload/plan/call_script.h"
+#include "harness/shrink/scripts/script_edits.h"
 
 // Shrinks a failure that needs a multiple of some number of calls, as one at a flush, a split or a
 // checkpoint does.
@@ -13,7 +11,7 @@
 
 namespace causalcheck {
 
-/// `attempt(candidate)` makes the candidate the new `best` if it fails. Returns whether one did.
-bool drop_periods(const CallScript& best, const std::function<bool(const CallScript&)>& attempt);
+/// `best` is the script that `attempt` replaces. Returns whether it was.
+bool drop_periods(const CallScript& best, const TryScript& attempt);
 
 }  // namespace causalcheck

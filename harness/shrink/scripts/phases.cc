@@ -21,11 +21,9 @@ constexpr std::size_t kSpellingsMax = 24;
 constexpr std::size_t kCallsUnderFaultsMax = 2000;
 constexpr std::size_t kCalmCallsMax = 20'000;
 
-using Attempter = std::function<bool(const CallScript&)>;
-
 /// Tries `best` without the calls that `go`. Faults and the last call stay.
 template <class Predicate>
-void drop_calls(const CallScript& best, const Attempter& attempt, const Predicate& go) {
+void drop_calls(const CallScript& best, const TryScript& attempt, const Predicate& go) {
   const CallScript shorter = sublist(best, [&](const ScriptEntry& entry) {
     return !entry.is(Verb::kInvoke) || !entry.faults.empty() || &entry == &best.back() ||
            !go(entry.invocation);
@@ -33,7 +31,7 @@ void drop_calls(const CallScript& best, const Attempter& attempt, const Predicat
   if (shorter.size() < best.size()) attempt(shorter);
 }
 
-void drop_reads_and_views(const CallScript& best, const Attempter& attempt) {
+void drop_reads_and_views(const CallScript& best, const TryScript& attempt) {
   const Datum needed = best.back().invocation.on;
   drop_calls(best, attempt, [&](const Invocation& call) {
     const ApiVerbRow& row = row_of(call.verb);
@@ -43,7 +41,7 @@ void drop_reads_and_views(const CallScript& best, const Attempter& attempt) {
   });
 }
 
-void drop_verbs(const CallScript& best, const Attempter& attempt) {
+void drop_verbs(const CallScript& best, const TryScript& attempt) {
   std::set<ApiVerb> verbs;
   for (const ScriptEntry& entry : best) verbs.insert(entry.invocation.verb);
   for (const ApiVerb verb : verbs) {
@@ -66,7 +64,7 @@ std::size_t outside_transaction(std::size_t place, const CallScript& script) {
              : place;
 }
 
-void drop_phases(const CallScript& best, const Attempter& attempt) {
+void drop_phases(const CallScript& best, const TryScript& attempt) {
   for (std::size_t phases = 2; phases <= kPhasesMax; phases *= 2) {
     const std::size_t length = best.size() / phases;
     for (std::size_t end = best.size() - 1; end > 0 && length > 0;) {
@@ -117,7 +115,7 @@ CallScript spelled_out(const CallScript& script, std::size_t first, std::size_t 
 }
 
 /// Halves the script until it has found the few bulk writes that the failure needs as they are.
-void spell_out(const CallScript& best, const Attempter& attempt) {
+void spell_out(const CallScript& best, const TryScript& attempt) {
   const std::size_t calls_max = faults_in(best).empty() ? kCalmCallsMax : kCallsUnderFaultsMax;
   if (spelled_out(best, 0, best.size()).size() > calls_max) return;
   // The later half comes first, so that the places of the earlier one stay valid.
@@ -135,7 +133,7 @@ void spell_out(const CallScript& best, const Attempter& attempt) {
   }
 }
 
-void shrink(const CallScript& best, const Attempter& attempt) {
+void shrink(const CallScript& best, const TryScript& attempt) {
   drop_reads_and_views(best, attempt);
   if (const auto plain = with_plain_values(best); !plain.empty()) attempt(plain.front());
   drop_verbs(best, attempt);
@@ -152,14 +150,12 @@ std::size_t keys_written_in(const CallScript& script) {
   for (const ScriptEntry& entry : script) {
     const ApiVerbRow& row = row_of(entry.invocation.verb);
     if (!entry.is(Verb::kInvoke) || !row.writes || !row.names_keys()) continue;
-    static_cast<void>(
-        with_keys(entry.invocation, [&keys](const Datum& key) { return *keys.insert(key).first; }));
+    visit_keys(entry.invocation, [&keys](const Datum& key) { keys.insert(key); });
   }
   return keys.size();
 }
 
-void shrink_by_phases(const CallScript& best,
-                      const std::function<bool(const CallScript&)>& attempt) {
+void shrink_by_phases(const CallScript& best, const TryScript& attempt) {
   if (keys_written_in(best) > kKeysOfAShortRun) phases::shrink(best, attempt);
 }
 

@@ -1,9 +1,8 @@
 #pragma once
 
 #include <cstddef>
-#include <functional>
 
-#include "harness/workload/plan/call_script.h"
+#include "harness/shrink/scripts/script_edits.h"
 
 // The first pass on the failure of a long life, which has thousands of writes in calls of all
 // kinds.
@@ -21,9 +20,8 @@ inline constexpr std::size_t kKeysOfAShortRun = 160;
 /// The number of different keys that the writes of `script` name.
 [[nodiscard]] std::size_t keys_written_in(const CallScript& script);
 
-/// `best` ends with the call that fails, and no calls overlap. `attempt(candidate)` makes the
-/// candidate the new `best` if it fails. Leaves a script with few keys alone.
-void shrink_by_phases(const CallScript& best,
-                      const std::function<bool(const CallScript&)>& attempt);
+/// `best` ends with the call that fails, and no calls overlap. `attempt` replaces
+/// it. Leaves a script with few keys alone.
+void shrink_by_phases(const CallScript& best, const TryScript& attempt);
 
 }  // namespace causalcheck

@@ -10,6 +10,9 @@ namespace causalcheck {
 
 // Edits of scripts in which every entry has a span (with_all_spans). So have the results.
 
+/// Runs a candidate, and makes it the best script if it fails. Returns whether it did.
+using TryScript = std::function<bool(CallScript)>;
+
 [[nodiscard]] inline bool overlap(const ScriptEntry& one, const ScriptEntry& other) {
   return &one != &other && one.start < other.end && other.start < one.end;
 }

@@ -79,7 +79,7 @@ class ScriptShrinker {
       trials_.stop_at(failed.is_small_enough);
       if (script().size() > kReadableScript) find_short_in_folder();
     }
-    const auto attempt = [this](const CallScript& one) { return trials_.attempt(one); };
+    const auto attempt = [this](CallScript one) { return trials_.attempt(std::move(one)); };
     if (keys_written_in(script()) > kKeysOfAShortRun && !has_overlaps(script()) &&
         !has_lost_phases) {
       attempt(up_to_failure(script()));
@@ -125,7 +125,7 @@ class ScriptShrinker {
       return trials_.attempt(with_longer_bursts(script(), calls), rounds);
     };
     lengthen(kCallsOfATriedBurst, kRoundsOfTheWhole);
-    if (!trials_.has_failed() && !trials_.attempt(CallScript(script()), kRoundsOfTheWhole) &&
+    if (!trials_.has_failed() && !trials_.attempt(script(), kRoundsOfTheWhole) &&
         !lengthen(kCallsOfASavedBurstMax, kRoundsOfTheWhole)) {
       return false;
     }
@@ -150,11 +150,10 @@ class ScriptShrinker {
   }
 
   bool run_on_network(const FailedScript& failed) {
-    if (!trials_.attempt(CallScript(script()), kRoundsOfTheWhole)) return false;
+    if (!trials_.attempt(script(), kRoundsOfTheWhole)) return false;
     trials_.attempt(up_to_failure(script()));
     Plan unlimited = trials_.base();
-    if (std::exchange(unlimited.network_events_max, 0) != 0)
-      trials_.attempt(unlimited, CallScript(script()));
+    if (std::exchange(unlimited.network_events_max, 0) != 0) trials_.attempt(unlimited, script());
     drop_kinds_of_fault();
     reduce_points(trials_, offer_.network->nodes);
     trials_.stop_at(failed.is_small_enough);
@@ -288,7 +287,9 @@ class ScriptShrinker {
       const bool is_late = share && !trials_.is_before(*share) && script().size() > kSmallScript;
       return is_late || trials_.is_spent() ? 0 : script().size();
     };
-    const auto attempt = [&](const CallScript& one) { return size() > 0 && trials_.attempt(one); };
+    const auto attempt = [&](CallScript one) {
+      return size() > 0 && trials_.attempt(std::move(one));
+    };
     bool is_first = true;
     for (CallScript before; size() > 0 && is_worth_another_pass(before, script());) {
       before = script();
@@ -341,7 +342,7 @@ class ScriptShrinker {
   /// Faults go first, since they take most of the time of each run.
   void drop_long_faults() {
     const auto is_accepted = [this](const PlanAndScript& one) {
-      return trials_.attempt(one.plan, CallScript(one.script));
+      return trials_.attempt(one.plan, one.script);
     };
     while (std::ranges::any_of(with_fewer_long_faults(trials_.base(), script()), is_accepted)) {
     }
@@ -412,7 +413,7 @@ class ScriptShrinker {
     for (const auto& [name, choice] : options) {
       Plan base = trials_.base();
       base.options.erase(name);
-      trials_.attempt(base, CallScript(script()));
+      trials_.attempt(base, script());
     }
   }
 
@@ -421,7 +422,7 @@ class ScriptShrinker {
     const auto attempt = [this](const auto& edit) {
       Plan base = trials_.base();
       edit(base);
-      if (base != trials_.base()) trials_.attempt(base, CallScript(script()));
+      if (base != trials_.base()) trials_.attempt(base, script());
     };
     attempt([](Plan& base) {
       base.choices.emplace();

@@ -7,6 +7,7 @@
 
 #include "harness/formats/json/json_codec.h"
 #include "harness/run/run_record.h"
+#include "harness/shrink/scripts/drop_elements.h"
 #include "harness/shrink/scripts/phases.h"
 #include "harness/shrink/scripts/random_schedule.h"
 #include "harness/shrink/scripts/script_edits.h"
@@ -83,8 +84,9 @@ ScriptTrials::ScriptTrials(RunnerSource runners, const Plan& failing, bool on_th
   if (!on_threads) base_.choices.emplace();
 }
 
-Plan ScriptTrials::plan_of(Plan base, const CallScript& script) const {
-  base.script = with_least_spans(script);
+Plan ScriptTrials::plan_of(Plan base, CallScript calls) const {
+  base.script = with_least_spans(std::move(calls));
+  const CallScript& script = base.script;
   for (ScriptEntry& entry : base.script) {
     entry.is_involved = false;
     // A history shows it as a get. So a failure that needs getMany has to keep two keys.
@@ -104,9 +106,10 @@ Plan ScriptTrials::plan_of(Plan base, const CallScript& script) const {
   return base;
 }
 
-std::uint32_t ScriptTrials::rounds_for(const Plan& plan, const CallScript& script) const {
+std::uint32_t ScriptTrials::rounds_for(const Plan& plan) const {
   if (repeats_) return 1;
-  const bool races = has_overlaps(plan.script);
+  const CallScript& script = plan.script;
+  const bool races = has_overlaps(script);
   // Three times the expected number misses once in twenty.
   const auto by_rate = static_cast<std::uint32_t>(fails_ == 0 ? 1 : std::ceil(3 * tries_ / fails_));
   if (!on_threads_) {
@@ -208,8 +211,11 @@ std::optional<Replays> ScriptTrials::try_on_threads(const Plan& plan, std::uint3
   const Clock::time_point began = Clock::now();
   // Nothing can be shrunk unless the whole run fails again, so a long one gets its rounds too.
   const bool is_whole = !best_ && size_of(plan.script).calls == calls_before_;
+  // A long script takes long to repeat, which tells nothing new while each repeat has failed.
+  const bool is_certain =
+      best_ && fails_ == tries_ && rounds == 1 && plan.script.size() > kLongList;
   Replays replays;
-  while (replays.fails < 2) {
+  while (replays.fails < (is_certain ? 1 : 2)) {
     // What has failed once is worth three times the effort.
     const std::uint32_t effort = replays.fails == 0 ? 1 : 3;
     const double share = is_whole ? kShareOfTheWhole : kShareOfOneCandidate;
@@ -261,10 +267,10 @@ std::optional<Replays> ScriptTrials::try_schedules(Plan plan, std::uint32_t roun
   return std::nullopt;
 }
 
-bool ScriptTrials::attempt(const Plan& base, const CallScript& script, std::uint32_t least_rounds) {
+bool ScriptTrials::attempt(const Plan& base, CallScript script, std::uint32_t least_rounds) {
   if (is_spent() || !symptom_.is_possible_in(script)) return false;
-  Plan plan = plan_of(base, script);
-  const std::uint32_t rounds = std::max(least_rounds, rounds_for(plan, script));
+  Plan plan = plan_of(base, std::move(script));
+  const std::uint32_t rounds = std::max(least_rounds, rounds_for(plan));
   std::uint32_t& given = rounds_given_[candidate_key(plan)];
   // A script is tried again only when its failure has turned out to be much rarer.
   if ((given > 0 && rounds < 2 * given) || !validate(plan)) return false;
@@ -273,7 +279,7 @@ bool ScriptTrials::attempt(const Plan& base, const CallScript& script, std::uint
       on_threads_ ? try_on_threads(plan, rounds) : try_schedules(plan, rounds);
   if (!replays) return false;
   given = UINT32_MAX / 2;
-  accept(base, script, *replays);
+  accept(base, std::move(plan.script), *replays);
   return true;
 }
 
@@ -335,8 +341,8 @@ bool ScriptTrials::attempt_rare(const CallScript& script, double share) {
   return replays.fails > 0;
 }
 
-void ScriptTrials::accept(const Plan& base, const CallScript& script, Replays replays) {
-  CallScript accepted = with_all_spans(script);
+void ScriptTrials::accept(const Plan& base, CallScript script, Replays replays) {
+  CallScript accepted = with_all_spans(std::move(script));
   if (has_overlaps(script_) && !has_overlaps(accepted)) fails_ = tries_ = 0;
   fails_ = fails_ / 2 + replays.fails;
   tries_ = tries_ / 2 + replays.tries;

@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "harness/run/run_again.h"
@@ -43,11 +44,11 @@ class ScriptTrials {
                const ShrinkOptions& options);
 
   /// True if `script` is accepted. `least_rounds` are for a failure that may be rarer.
-  bool attempt(const CallScript& script, std::uint32_t least_rounds = 1) {
-    return attempt(base_, script, least_rounds);
+  bool attempt(CallScript script, std::uint32_t least_rounds = 1) {
+    return attempt(base_, std::move(script), least_rounds);
   }
   /// The same with other members of the plan.
-  bool attempt(const Plan& base, const CallScript& script, std::uint32_t least_rounds = 1);
+  bool attempt(const Plan& base, CallScript script, std::uint32_t least_rounds = 1);
   /// Accepts `script` if it fails `times` in a row.
   bool attempt_steady(const CallScript& script, std::uint32_t times);
   /// Accepts `script` if it fails in one of a few runs, even if the time is used.
@@ -95,8 +96,8 @@ class ScriptTrials {
   using Clock = std::chrono::steady_clock;
   static constexpr double kSteadyShare = 0.9;
 
-  [[nodiscard]] Plan plan_of(Plan base, const CallScript& script) const;
-  [[nodiscard]] std::uint32_t rounds_for(const Plan& plan, const CallScript& script) const;
+  [[nodiscard]] Plan plan_of(Plan base, CallScript calls) const;
+  [[nodiscard]] std::uint32_t rounds_for(const Plan& plan) const;
   [[nodiscard]] bool must_stop() const;
   struct Trial {
     TrialRunner on;
@@ -109,7 +110,7 @@ class ScriptTrials {
   std::optional<Replays> try_on_threads(const Plan& plan, std::uint32_t rounds);
   bool fails_by_late_fault(const Plan& plan, const ShrinkBudget::Mark& began);
   std::optional<Replays> try_schedules(Plan plan, std::uint32_t rounds);
-  void accept(const Plan& base, const CallScript& script, Replays replays);
+  void accept(const Plan& base, CallScript script, Replays replays);
 
   const RunnerSource runners_;
   const bool on_threads_;
