@@ -214,12 +214,15 @@ causalcheck_add_library(
     run/burst.cc run/burst.h
     run/response_size.cc run/response_size.h
     run/backend_calls.cc run/backend_calls.h
+    run/backend_resets.cc run/backend_resets.h
     run/call_errors.h
     run/call_monitor.cc run/call_monitor.h
     run/call_outcomes.cc run/call_outcomes.h
     run/checked_in.h
+    run/client_driver.cc run/client_driver.h
     run/coverage.cc run/coverage.h
     run/decided_calls.cc run/decided_calls.h
+    run/driver.cc run/driver.h
     run/ending.cc run/ending.h
     run/page_cache.cc run/page_cache.h
     run/run_gaps.cc run/run_gaps.h
@@ -236,9 +239,10 @@ causalcheck_add_library(
     run/retries.h
     run/run.cc run/run.h
     run/run_again.cc run/run_again.h
-    run/run_clients.cc
+    run/run_calls.cc
     run/run_parts.h
     run/run_record.cc run/run_record.h
+    run/run_scheduler.cc run/run_scheduler.h
     run/run_setup.cc run/run_setup.h
     run/settled_reads.cc run/settled_reads.h
     run/awaited_read.cc run/awaited_read.h
@@ -246,11 +250,11 @@ causalcheck_add_library(
     run/steering.cc run/steering.h
     run/store_limit.h
     run/subscriptions.cc run/subscriptions.h
-    run/run_nodes.cc
     run/network/change_text.cc run/network/change_text.h
     run/network/network_driver.cc run/network/network_driver.h
     run/network/network_ending.cc run/network/network_ending.h
     run/network/network_run.cc run/network/network_run.h
+    run/network/network_runner.cc run/network/network_runner.h
     run/record/call_groups.cc run/record/call_groups.h
     run/record/call_session.cc run/record/call_session.h
     run/record/checked_backend.cc run/record/checked_backend.h

@@ -137,15 +137,6 @@ void note_withheld_calls(const Plan& plan, const History& history, Report& repor
   }
 }
 
-bool can_go_in_stretches(const Plan& plan, const TableOffer& offer) {
-  if (!plan.faults.empty() || !offer.takes_stretches) return false;
-  return std::ranges::all_of(plan.script, [&](const ScriptEntry& entry) {
-    return (entry.start == 0 || offer.stretches_overlap) && entry.sent == 0 && !entry.reconnects &&
-           !entry.is_unanswered && entry.delays == CallDelays{} && entry.is(Verb::kInvoke) &&
-           entry.client.find('~') == std::string::npos && entry.points.empty();
-  });
-}
-
 Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& recorder,
                               const AgreementLimits& limits, const std::function<bool()>& is_late,
                               const std::function<bool(std::size_t)>& skips) {

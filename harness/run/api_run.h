@@ -27,10 +27,8 @@ void record_opening(const Plan& plan, const OffersApi& api, Recorder& recorder);
 /// Cuts off the `report` of a run whose `plan` needs a disposable store, and got another.
 void note_withheld_calls(const Plan& plan, const History& history, Report& report);
 
-/// Whether the script of `plan` needs nothing but its order, so that the adapter can run it.
-[[nodiscard]] bool can_go_in_stretches(const Plan& plan, const TableOffer& offer);
-/// Runs it in a few requests. A drawn script ends early on a slow store, or at a call that it
-/// `skips`. Any script ends once it `is_late`. Both may be null. Errors: of make_calls.
+/// Runs the script in a few requests. A drawn script ends early on a slow store, or at a call that
+/// it `skips`. Any script ends once it `is_late`. Both may be null. Errors: of make_calls.
 [[nodiscard]] Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& recorder,
                                             const AgreementLimits& limits,
                                             const std::function<bool()>& is_late,

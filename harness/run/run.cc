@@ -17,12 +17,8 @@
 #include "harness/run/decided_calls.h"
 #include "harness/run/inconclusive.h"
 #include "harness/run/interrupted.h"
-#include "harness/run/network/network_run.h"
 #include "harness/run/page_cache.h"
-#include "harness/run/retries.h"
 #include "harness/run/run_parts.h"
-#include "harness/run/schedule/loop/event_loop.h"
-#include "harness/run/schedule/steady_runtime.h"
 #include "harness/run/schedule/watchdog.h"
 #include "harness/store/point_channel.h"
 #include "harness/store/simulated.h"
@@ -38,17 +34,8 @@
 namespace causalcheck {
 namespace {
 
-// Scheduling steps that an event may cost before the run counts as one that hangs.
-constexpr std::uint64_t kStepsPerEventMax = 100'000;
-// And a whole program, of whose steps a search keeps each.
-constexpr std::uint64_t kStepsOfAProgramMax = 50'000;
-
 // So many cases of misuse are told one by one: they mostly repeat each other.
 constexpr std::size_t kMisuseListedMax = 3;
-
-// A backend that dies while it is reset or opened, in so many runs one after another, dies at every
-// start: that is no bad luck any more.
-constexpr std::uint32_t kDeathsAtStartMax = 3;
 
 // A run is made so often while the process keeps being suspended.
 constexpr std::uint32_t kTriesWhenSuspended = 10;
@@ -87,8 +74,6 @@ void waive_all_but_integrity(Declaration& declared) {
 
 // `recorded` is the run to make again, or null.
 RunResult Runner::Parts::run(const Plan& plan, const History* recorded, Guide* guide) {
-  reads_journal_ = recorded == nullptr || !lacks_journal(*recorded);
-  if (!plan.script.empty()) recorded = nullptr;
   if (!suspensions_) return run_in_turn(plan, recorded, guide);
   for (std::uint32_t tries = 1;; ++tries) {
     const std::uint64_t suspended = suspensions_->count();
@@ -104,11 +89,17 @@ RunResult Runner::Parts::run(const Plan& plan, const History* recorded, Guide* g
 }
 
 RunResult Runner::Parts::run_in_turn(const Plan& plan, const History* recorded, Guide* guide) {
-  if (offer_.network) return run_traced_if_needed(plan);
+  if (offer_.network) {
+    RunResult result =
+        network_.run([&] { return run_undisturbed(plan, nullptr, nullptr); }, recorded);
+    is_described_ = false;  // the recorder may have the history of an earlier try
+    return result;
+  }
+  if (!plan.script.empty()) recorded = nullptr;
   if (api_ == nullptr || !api_->needs_exclusive_runs())
     return run_undisturbed(plan, recorded, guide);
   const StoreLock turn(StoreLock::Mode::kRun, std::chrono::minutes(2), [this] {
-    ++resets_;  // the watchdog takes that for progress
+    ++progress_;  // for the watchdog
     return !process_is_interrupted;
   });
   RunResult result = run_undisturbed(plan, recorded, guide);
@@ -192,34 +183,27 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   result.max_error_ppm = options_.asked.max_error_ppm;
   // A search tries all switches, even where no call has room for one.
   result.interleaves = !on_threads_ && declared_.interleaves && guide == nullptr;
-  const std::uint64_t overlaps_before = overlaps_ == nullptr ? 0 : overlaps_->overlaps();
+  const OverlapCounter* const overlaps = powers_.overlaps;
+  const std::uint64_t overlaps_before = overlaps == nullptr ? 0 : overlaps->overlaps();
   result.strategy = plan.strategy.kind;
-  latencies_ = {};
+  driver_ = driver_for(plan, driver_facts(recorded));
+  clients_.prepare(driver_);
   keeps_calls_ = on_threads_ && (recorded == nullptr || !plan.calls.empty());
-  is_listed_ = recorded != nullptr || !plan.script.empty();
-  had_faults_ = is_described_ = false;
+  is_described_ = false;
   recovery_ = {};
   excuses_.clear();
-  judged_.reset();
   if (on_threads_) allowance_ = watchdog_allowance(plan, user_backend_, recovery_limit_);
   const PointChannel::Run under_way;
   result.failure = drive(plan, recorded, guide);
   if (abandoned_) return result;
-  if (on_threads_) consumed_ = threads_->consumed();
+  scheduler_.end();
   if (!result.failure) result.failure = new_misuse();
   if (result.failure) return result;
-  result.report = judged_                        ? *std::move(judged_)
+  std::optional<Report> judged = network_.take_report();
+  result.report = judged                         ? *std::move(judged)
                   : recorder_.touched_the_past() ? checker_.check_whole(recorder_.history())
                                                  : checker_.finish();
-  if (!is_listed_) {
-    result.calls = cascade_.take_outcomes();
-    result.values = cascade_.take_values();
-    result.coverage = coverage_;
-    add_coverage(cascade_, recorder_.history(), result.coverage);
-    if (std::string why = cascade_.unacknowledged(); !why.empty()) {
-      cut_off_by(std::move(why), result.report);
-    }
-  }
+  if (driver_ == Driver::kCascade) clients_.describe_cascade(plan, result);
   if (info_.api_options) {
     result.has_hung = note_api_error(result.report, recorder_) == FatalEnd::kHang;
     note_withheld_calls(plan, bare_history(), result.report);
@@ -227,8 +211,8 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
         !why.empty() && !result.report.cut_off) {
       cut_off_by(std::move(why), result.report);
     }
-  } else if (!drain_problem().empty()) {
-    cut_off_by(final_read_failure(bare_history(), drain_problem()), result.report);
+  } else if (!clients_.drain_problem().empty()) {
+    cut_off_by(final_read_failure(bare_history(), clients_.drain_problem()), result.report);
   }
   const auto down = reporter_ == nullptr ? std::nullopt : reporter_->went_down();
   const bool can_shrink =
@@ -247,18 +231,12 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   if (folder_ != nullptr && folder_->has_cut_unused_folder()) {
     doubt_unused_folder(recorder_.history(), result.report);
   }
-  // Said once: in text and pages the other two lines go without saying.
-  Judgement& atomic = result.report[Guarantee::kReadAtomic];
-  if (atomic.why == kNoTransactions && !is_listed_ && cascade_.could().transact &&
-      plan.topics == 1) {
-    atomic.why = "a transaction needs several topics: --topics 2 or more";
-  }
   if (calls_in_bursts(plan.script) > 0) count_burst_overlaps(bare_history(), result.coverage);
   result.events = recorder_.events();
-  result.switches_inside = scheduler_.switches_inside();
-  result.overlaps_inside = overlaps_ != nullptr ? overlaps_->overlaps() - overlaps_before
-                           : on_threads_        ? result.report.counts.overlaps
-                                                : result.switches_inside;
+  result.switches_inside = scheduler_.current().switches_inside();
+  result.overlaps_inside = overlaps != nullptr ? overlaps->overlaps() - overlaps_before
+                           : on_threads_       ? result.report.counts.overlaps
+                                               : result.switches_inside;
   if (simulation_ != nullptr && api_ != nullptr) {
     // The scheduler does not count inside the calls of a table, and not every table lets them
     // overlap. For a table of text that never waits, races are only a gap: released tests rely on
@@ -266,12 +244,13 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
     if (is_of_api(plan.script)) result.switches_inside = result.overlaps_inside;
     result.interleaves = result.interleaves && offer_.overlaps && !offer_.takes_cascade;
   }
-  result.steps = scheduler_.steps();
-  result.virtual_time = scheduler_.now();
-  result.latencies = latencies_;
-  if (recorded != nullptr || (is_listed_ && on_threads_ && !info_.api_options)) {
-    result.turns = replayer_.turns();
-    result.turns_early = replayer_.turns_taken_early();
+  result.steps = scheduler_.current().steps();
+  result.virtual_time = scheduler_.current().now();
+  result.latencies = clients_.latencies();
+  if (recorded != nullptr ||
+      (driver_ == Driver::kCallByCall && on_threads_ && !info_.api_options)) {
+    result.turns = clients_.replayer().turns();
+    result.turns_early = clients_.replayer().turns_taken_early();
   }
   if (holds_ != nullptr) result.holds = hold_summary(*holds_);
   if (!plan.faults.empty()) {
@@ -287,36 +266,15 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
     if (!lacks.empty()) note_gap(result.coverage.left_out, Gap::kDyingClients, {}, lacks);
   }
   if (simulation_ != nullptr) add_simulated_work(plan, simulation_->work(), result.coverage);
-  if (had_faults_ && faults_->long_fault() != nullptr) {
-    result.long_faults = faults_->long_fault()->tally();
-    result.faults[static_cast<std::size_t>(FaultKind::kIoError)].hit -=
-        faults_->long_fault()->idle_io_errors();
+  if (const LongFaultDriver* const outages = long_fault()) {
+    result.long_faults = outages->tally();
+    result.faults[static_cast<std::size_t>(FaultKind::kIoError)].hit -= outages->idle_io_errors();
     if (process_is_interrupted) {
       result.report = {};
       cut_off_by("interrupted before the nodes had had time to recover", result.report);
     }
   }
   return result;
-}
-
-// Starts the scheduler with the plan's choices.
-void Runner::Parts::begin(const Plan& plan) {
-  if (on_threads_) {
-    threads_->begin(plan);
-    const bool is_replay = is_listed_ && plan.script.empty();
-    const bool shares =
-        !is_replay && plan.faults.empty() && sharing_ != nullptr && sharing_->shares_one_thread();
-    if (shares) threads_->share_one_thread();
-    return cascade_.hurry(shares);
-  }
-  if (!plan.program.empty()) {
-    fibers_.begin_program(choices_);
-    return fibers_.limit_steps(kStepsOfAProgramMax);
-  }
-  plan.script.empty() ? fibers_.begin(choices_, plan.strategy) : fibers_.begin_program(choices_);
-  const std::uint64_t events = std::max<std::uint64_t>(plan.events, plan.script.size());
-  fibers_.limit_steps(
-      std::max(DeterministicScheduler::kDefaultStepsMax, events * kStepsPerEventMax));
 }
 
 void Runner::Parts::prepare_faults(const Plan& plan, const History* recorded) {
@@ -360,14 +318,7 @@ Declaration Runner::Parts::declaration_of(const Plan& plan) const {
 std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* recorded,
                                                Guide* guide) {
   using Kind = RunFailure::Kind;
-  if (guide != nullptr) {
-    assert(!on_threads_ && (!plan.program.empty() || !plan.script.empty()));
-    choices_ = Choices(*guide, choices_.take_consumed());
-  } else if (!on_threads_) {
-    std::vector<std::uint32_t> room = choices_.take_consumed();
-    choices_ = plan.choices ? Choices(*plan.choices, std::move(room))
-                            : Choices(plan.seed, std::move(room));
-  }
+  scheduler_.choose_by(plan, guide);
   if (info_.topics.size() != plan.topics || recorded_.is_scripted || !plan.script.empty()) {
     info_.topics = name_topics(plan);
   }
@@ -402,7 +353,7 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
                       "the script has buggify, which needs a table and the library that comes "
                       "with this program"};
   }
-  if (offer_.network) begin_journal();
+  if (driver_ == Driver::kNetwork) network_.before_reset(has_lost_stretch_);
   info_.network_seed = static_cast<std::uint32_t>(split_mix(plan.seed));
   prepare_faults(plan, recorded);
   if (simulation_ != nullptr) {
@@ -410,7 +361,7 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     simulation_->follow_rules(plan.choices ? plan.simulation_rules : kSimulationRules);
   }
   try {
-    const Result<void> ready = reset();
+    const Result<void> ready = resets_.reset(info_, on_threads_);
     if (guide != nullptr) guide->run_begins(info_.id);
     points_.begin();
     recorded_.id = run_id(plan);
@@ -423,14 +374,15 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     recorded_.faults_asked = !plan.faults.empty();
     recorded_.filler_bytes = plan.workload.filler_bytes;
     recorder_.begin(recorded_, &checker_, holds_, views_);
-    begin(plan);
+    scheduler_.begin(plan);
+    clients_.begin(plan);
     // The start of a node is code of the store, just as its restart is.
     const bool have_nodes_exited =
         ready.has_error() && reporter_ != nullptr &&
         (cluster_ != nullptr ? cluster_->has_lost_node() && reporter_->failure()
                              : offer_.network && reporter_->adapter_has_exited());
     if (have_nodes_exited && record_store_failure(plan)) return std::nullopt;
-    if (ready.has_error() && !died_at_start()) {
+    if (ready.has_error() && !resets_.died_at_start()) {
       const char* const what =
           api_ == nullptr ? "the backend could not be reset: " : "the store could not be made: ";
       return RunFailure{Kind::kBackend, what + ready.error().text};
@@ -438,7 +390,7 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     if (ready.has_error()) return std::nullopt;  // a run in which nothing happened
     std::optional<std::string> failed;
     try {
-      failed = info_.api_options ? drive_api(plan) : drive_clients(plan, recorded);
+      failed = info_.api_options ? drive_api(plan) : clients_.run(plan, recorded);
     } catch (const ClientStuck&) {
       throw;
     } catch (const RunOverdue&) {  // a store that has died stalls its run
@@ -446,19 +398,20 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
       return std::nullopt;
     }
     const bool has_failed = record_store_failure(plan);
-    if (whole_logs_ != nullptr) recorder_.record_listed(whole_logs_->take_listed());
-    const bool ended_well = !failed && drain_problem().empty();
+    if (powers_.whole_logs != nullptr) recorder_.record_listed(powers_.whole_logs->take_listed());
+    const bool ended_well = !failed && clients_.drain_problem().empty();
     // A node may also exit while its cluster is probed.
     if (has_failed || record_failed_recovery(plan, ended_well) ||
         (cluster_ != nullptr && record_store_failure(plan)))
       failed.reset();
-    if (failed && !died_at_start()) return RunFailure{Kind::kBackend, std::move(*failed)};
-    if (!failed) deaths_at_start_ = 0;
+    if (failed && !resets_.died_at_start()) return RunFailure{Kind::kBackend, std::move(*failed)};
+    if (!failed) resets_.note_started();
   } catch (const ClientStuck& error) {
     abandoned_ = true;
     return RunFailure{Kind::kOverdue, error.what()};
   } catch (const RunOverdue& error) {
-    const std::string why = is_listed_ ? std::string() : cascade_.unanswered();
+    const std::string why =
+        driver_ == Driver::kCascade ? clients_.cascade().unanswered() : std::string();
     // Then it says nothing more who else was in a call.
     return RunFailure{
         Kind::kOverdue,
@@ -479,35 +432,6 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
                       "the adapter threw an exception: " + text_of_current_exception()};
   }
   return std::nullopt;
-}
-
-// Each try has an id of its own: the one before may have left half a namespace.
-Result<void> Runner::Parts::reset() {
-  const auto once = [this] {
-    info_.id = padded_run_id(namespace_, ++runs_);
-    Result<void> ready = backend_.reset(info_);
-    ++resets_;
-    return ready;
-  };
-  Result<void> ready = once();
-  const bool has_worked = reset_budget_.has_worked();
-  // A store that never worked has had its time when a whole deadline passed.
-  if (ready.has_error() && (has_worked || ready.error().code != ErrorCode::kDeadline)) {
-    SteadyRuntime clock;
-    RetryPauses retries(clock, reset_budget_.of(times_.call_deadline));
-    const auto is_down = [this] { return reporter_ != nullptr && reporter_->went_down(); };
-    while (ready.has_error() && !is_down() && retries.pause()) ready = once();
-  }
-  // A store in this process does not restart, so it never gets more than a short while.
-  reset_budget_.note(on_threads_ && ready.has_value());
-  return ready;
-}
-
-// Whether the backend went down by itself before the clients were under way, and not for the third
-// time in a row: then the run has no verdict, and the next one may fare better.
-bool Runner::Parts::died_at_start() {
-  if (reporter_ == nullptr || !reporter_->went_down()) return false;
-  return ++deaths_at_start_ < kDeathsAtStartMax;
 }
 
 std::optional<RunFailure> Runner::Parts::new_misuse() {
@@ -532,7 +456,7 @@ const History& Runner::Parts::history() {
   const auto edit = [this](std::string& text) {
     if (!on_threads_) hide_names_of_run(info_.id, text);
   };
-  std::string prefix = keys_ == nullptr ? std::string() : keys_->key_prefix();
+  std::string prefix = powers_.keys == nullptr ? std::string() : powers_.keys->key_prefix();
   edit(prefix);
   recorder_.describe_calls(prefix, edit);
   return recorder_.history();
@@ -541,10 +465,10 @@ const History& Runner::Parts::history() {
 LastRun Runner::Parts::last_run() {
   return {history(),
           abandoned_ ? nullptr : &recorder_,
-          keeps_calls_ && !abandoned_ ? threads_.get() : nullptr,
-          had_faults_ && !abandoned_ ? faults_.get() : nullptr,
+          keeps_calls_ && !abandoned_ ? scheduler_.threads() : nullptr,
+          abandoned_ ? nullptr : clients_.faults(),
           consumed(),
-          cascade_.could(),
+          clients_.cascade().could(),
           on_threads_,
           folder_ != nullptr,
           simulation_ != nullptr};

@@ -1,12 +1,10 @@
-// The part of a Runner that drives a set of nodes.
+#include "harness/run/network/network_runner.h"
 
-#include <algorithm>
 #include <fstream>
 #include <utility>
 
 #include "checker/visible.h"
 #include "harness/run/network/network_run.h"
-#include "harness/run/run_parts.h"
 #include "harness/store/call_breakpoint.h"
 #include "harness/store/output_marks.h"
 #include "harness/workload/table/gap_table.h"
@@ -26,24 +24,25 @@ bool needs_messages(const RunResult& result) {
 
 }  // namespace
 
-void Runner::Parts::drive_network(const Plan& plan) {
+bool NetworkRunner::drive(const Plan& plan, OffersApi& api, Time lag_max, bool is_repeat,
+                          std::function<void()> on_progress) {
   // A script in real time may outlast the watchdog, which sees progress only between requests.
-  const bool is_stepwise =
-      has_lost_stretch_ || call_breakpoint.is_set() || offer_.network->is_real_time;
-  NetworkRun run = run_on_network(plan.script, *api_, recorder_.history(),
-                                  {declared_.lag_max, is_stepwise, [this] { ++resets_; },
-                                   info_.burst_max > 0, plan.network_events_max});
+  const bool is_stepwise = is_repeat || call_breakpoint.is_set() || offer_.network->is_real_time;
+  NetworkRun run = run_on_network(
+      plan.script, api, recorder_.history(),
+      {lag_max, is_stepwise, std::move(on_progress), info_.burst_max > 0, plan.network_events_max});
   recorder_.adopt(std::move(run.history));
   judged_ = std::move(run.report);
-  has_lost_stretch_ = has_lost_stretch_ || run.has_lost_request;
   has_storm_ = run.has_storm;
+  return is_repeat || run.has_lost_request;
 }
 
 // A process that dies takes the trace of its last request with it. So when such a run is repeated,
 // the nodes also write their trace to a file. Without the file, the failure only shows less.
-void Runner::Parts::begin_journal() {
+void NetworkRunner::before_reset(bool is_repeat) {
+  judged_.reset();
   info_.journal.clear();
-  if (!has_lost_stretch_ || !info_.traces_messages || !reads_journal_) return;
+  if (!is_repeat || !info_.traces_messages || !reads_journal_) return;
   if (!journal_folder_) {
     if (auto made = TemporaryFolder::make("journal")) journal_folder_.emplace(*std::move(made));
   }
@@ -53,11 +52,11 @@ void Runner::Parts::begin_journal() {
 
 // An event loop stops early in a burst of messages. Only a second run with a high limit shows
 // whether the burst ends. That is slow, so it is not repeated for a store whose bursts only grow.
-RunResult Runner::Parts::run_past_bursts(const Plan& plan) {
+RunResult NetworkRunner::run_past_bursts(const RunOnce& once) {
   const auto run_up_to = [&](std::uint32_t burst_max) {
     info_.burst_max = burst_max;
     has_storm_ = false;
-    return run_undisturbed(plan, nullptr, nullptr);
+    return once();
   };
   RunResult result = run_up_to(0);
   if (!has_storm_ || result.failure || bursts_ == Bursts::kGrow) return result;
@@ -72,23 +71,23 @@ RunResult Runner::Parts::run_past_bursts(const Plan& plan) {
 
 // Messages become text only in a second run of a failure. Nodes that do not repeat are always
 // traced, and so is a run that the user is to see only once.
-RunResult Runner::Parts::run_traced_if_needed(const Plan& plan) {
+RunResult NetworkRunner::run(const RunOnce& once, const History* recorded) {
+  reads_journal_ = recorded == nullptr || !lacks_journal(*recorded);
   info_.traces_messages = offer_.network->is_real_time || !unrepeatable_.empty() ||
                           adapter_is_debugged || output_is_marked;
-  RunResult result = run_past_bursts(plan);
-  const bool is_sampled =
-      ++network_runs_ <= kFirstRunsRepeated || network_runs_ % kRunsPerRepeat == 0;
-  if (result.failure || abandoned_ || result.has_hung) return result;
+  RunResult result = run_past_bursts(once);
+  const bool is_sampled = ++runs_ <= kFirstRunsRepeated || runs_ % kRunsPerRepeat == 0;
+  if (result.failure || result.has_hung) return result;
   if (!info_.traces_messages && (is_sampled || needs_messages(result))) {
     History kept = recorder_.history();
     info_.traces_messages = true;
-    RunResult traced = run_undisturbed(plan, nullptr, nullptr);
-    if (traced.failure || abandoned_) return traced;
+    RunResult traced = once();
+    if (traced.failure) return traced;
     History second = recorder_.history();
     unrepeatable_ = unrepeatable_node(kept, second);
     if (is_sampled || !unrepeatable_.empty()) {
-      RunResult third = run_undisturbed(plan, nullptr, nullptr);
-      if (third.failure || abandoned_) return third;
+      RunResult third = once();
+      if (third.failure) return third;
       if (std::string named = unrepeatable_node(second, recorder_.history()); !named.empty())
         unrepeatable_ = std::move(named);
     }
@@ -98,7 +97,6 @@ RunResult Runner::Parts::run_traced_if_needed(const Plan& plan) {
       kept = std::move(second);
     }
     recorder_.adopt(std::move(kept));
-    is_described_ = false;
   }
   if (unrepeatable_.empty() || recorder_.history().api_calls.empty()) return result;
   note_gap(result.coverage.left_out, Gap::kExactReplay, {}, visible(unrepeatable_));

@@ -1,6 +1,7 @@
-// The part of a run in which clients make calls and faults are injected.
+// The part of a Runner that makes the calls of a table, and then sees whether the store has failed.
 
 #include <algorithm>
+#include <cassert>
 
 #include "checker/error_facts.h"
 #include "checker/judge/failure_cause.h"
@@ -49,28 +50,23 @@ StoreFailure failure_by(const Error& bug) {
 }  // namespace
 
 std::optional<std::string> Runner::Parts::drive_script(const Plan& plan) {
-  // One client that fills a store would take seconds in lock step, and race with nobody.
-  constexpr std::size_t kCallsOfAFill = 4000;
-  const bool is_fill = plan.clients == 1 && plan.script.size() > kCallsOfAFill;
-  // Call by call, a burst would be none.
-  const bool repeats = has_lost_stretch_ && calls_in_bursts(plan.script) == 0;
-  if (repeats || (simulation_ != nullptr && !is_fill) || !can_go_in_stretches(plan, offer_)) {
-    std::optional<std::string> failed = drive_clients(plan, nullptr);
+  if (driver_ == Driver::kCallByCall) {
+    std::optional<std::string> failed = clients_.run(plan, nullptr);
     points_.heal();
     return failed;
   }
+  assert(driver_ == Driver::kStretches && plan.faults.empty());
   has_lost_stretch_ = run_in_stretches(plan, *api_, recorder_, {convergence_, declared_.lag_max},
                                        options_.is_late, options_.skips_call)
                           .has_error();
-  ++resets_;
+  ++progress_;
   return std::nullopt;
 }
 
 std::optional<std::string> Runner::Parts::drive_until_settled(const Plan& plan) {
   const std::size_t settle = settle_in(plan.script);
   Plan calls = plan;
-  // If a stretch is lost, the reads are made once and one by one, to find the call that was fatal.
-  if (has_lost_stretch_ || !offer_.settles) {
+  if (!settles_apart(plan, driver_facts(nullptr))) {
     calls.script.erase(calls.script.begin() + static_cast<std::ptrdiff_t>(settle));
     return calls.script.empty() ? std::nullopt : drive_script(calls);
   }
@@ -80,26 +76,28 @@ std::optional<std::string> Runner::Parts::drive_until_settled(const Plan& plan) 
       model::first_unexplained(bare_history()) != nullptr) {
     return std::nullopt;
   }
-  const Time catch_up = had_faults_ ? faults_->catch_up() : Time::zero();
+  const FaultInjector* const faults = clients_.faults();
+  const Time catch_up = faults != nullptr ? faults->catch_up() : Time::zero();
   const Time patience = simulation_ == nullptr ? Time::zero() : patience_in_simulation(plan);
   if (simulation_ != nullptr) convergence_ = {};  // earlier runs must not change this one
   const Result<void> read =
       make_settled_reads(std::span(plan.script).subspan(settle), *api_, recorder_,
                          {convergence_, declared_.lag_max, catch_up, patience}, simulation_);
   // With faults, the store's exit or hang is its failure to recover, and ends the run.
-  has_lost_stretch_ = read.has_error() && !had_faults_;
-  ++resets_;
+  has_lost_stretch_ = read.has_error() && faults == nullptr;
+  ++progress_;
   return std::nullopt;
 }
 
 // A network's driver does this itself, and the steps of an older simulation are a part of its plan.
 void Runner::Parts::require_recovery(const Plan& plan) {
   const History& history = bare_history();
-  if (!had_faults_ || history.faults.empty() ||
+  const FaultInjector* const faults = clients_.faults();
+  if (faults == nullptr || history.faults.empty() ||
       (simulation_ != nullptr && has_older_simulation(plan)))
     return;
   const EndingRule ending = ending_of(history, {simulation_ != nullptr, info_.call_timeout,
-                                                std::max(recovery_limit_, faults_->catch_up())});
+                                                std::max(recovery_limit_, faults->catch_up())});
   if (ending.excuse) note_gap(excuses_, *ending.excuse);
   if (ending.calls.empty()) return;
   if (!offer_.settles) return note_gap(excuses_, Gap::kProgressAfterFaults);
@@ -108,7 +106,7 @@ void Runner::Parts::require_recovery(const Plan& plan) {
       model::first_broken_call(history, model::contract_of(offer_in(history), history.declared)))
     return;
   std::optional<std::string> failure = call_that_keeps_failing(ending, *api_, simulation_, [this] {
-    ++resets_;
+    ++progress_;
     return !process_is_interrupted;
   });
   if (!failure || (reporter_ != nullptr && reporter_->went_down())) return;
@@ -123,8 +121,9 @@ void Runner::Parts::require_recovery(const Plan& plan) {
 std::optional<std::string> Runner::Parts::drive_api(const Plan& plan) {
   record_opening(plan, *api_, recorder_);
   const bool settles = settle_in(plan.script) < plan.script.size();
-  if (offer_.network) {
-    drive_network(plan);
+  if (driver_ == Driver::kNetwork) {
+    has_lost_stretch_ =
+        network_.drive(plan, *api_, declared_.lag_max, has_lost_stretch_, [this] { ++progress_; });
   } else if (auto failed = settles ? drive_until_settled(plan) : drive_script(plan)) {
     return failed;
   }
@@ -147,52 +146,6 @@ std::optional<std::string> Runner::Parts::drive_api(const Plan& plan) {
   return std::nullopt;
 }
 
-// The reason when the backend could not be driven.
-std::optional<std::string> Runner::Parts::drive_clients(const Plan& plan, const History* recorded) {
-  last_on_network_ = false;
-  if (plan.faults.empty() && !has_points(plan.script)) return run_clients(plan, recorded, nullptr);
-  if (faults_ == nullptr) {
-    faults_ = std::make_unique<FaultInjector>(backend_, user_backend_, scheduler_, recorder_,
-                                              options_.stop);
-  }
-  const auto begun = faults_->begin(plan, [this] {
-    if (!is_listed_) cascade_.faults_settled();
-  });
-  if (!begun) return begun.error().text;
-  last_on_network_ = faults_->on_wire();
-  had_faults_ = true;
-  std::optional<std::string> failed;
-  run_to_end([&] { failed = run_clients(plan, recorded, faults_.get()); }, [&] { faults_->end(); });
-  return failed ? failed : faults_->problem();
-}
-
-std::optional<std::string> Runner::Parts::run_clients(const Plan& plan, const History* recorded,
-                                                      FaultInjector* faults) {
-  std::optional<std::string> failed;
-  if (simulation_ != nullptr) {
-    simulation_->attach(fibers_, faults);
-    run_to_end(
-        [&] {
-          failed = plan.script.empty() ? cascade_.run(plan, faults)
-                                       : replayer_.run(plan, faults, nullptr);
-        },
-        [&] { simulation_->detach(); });
-    // Some clients make calls before others have opened their sessions.
-    const bool died_later = failed && !bare_history().operations.empty() && reporter_->went_down();
-    return died_later ? std::nullopt : failed;
-  }
-  if (!is_listed_) return cascade_.run(plan, faults);
-  if (!steering_) steering_.emplace(user_backend_, scheduler_);
-  steering_->begin(plan, last_on_network_);
-  run_to_end(
-      [&] {
-        failed = recorded == nullptr ? replayer_.run(plan, faults, &*steering_)
-                                     : replayer_.run(plan, *recorded, faults, &*steering_);
-      },
-      [&] { steering_->end(); });
-  return failed ? failed : steering_->problem();
-}
-
 bool Runner::Parts::record_store_failure(const Plan& plan) {
   std::optional<StoreFailure> failure = reporter_ == nullptr ? std::nullopt : reporter_->failure();
   if (const Error* const bug = failure || api_ == nullptr ? nullptr : recorder_.first_bug())
@@ -208,11 +161,12 @@ bool Runner::Parts::record_store_failure(const Plan& plan) {
       is_heavy(plan, bare_history())) {
     failure.reset();
   }
-  if (!failure && !plan.faults.empty() && !offer_.network) failure = faults_->failure();
+  if (!failure && !plan.faults.empty() && clients_.faults() != nullptr)
+    failure = clients_.faults()->failure();
   // An interrupt ends the wait for a node that may only be slow.
   if (cluster_ != nullptr && process_is_interrupted) return false;
   if (failure) {
-    judged_.reset();
+    static_cast<void>(network_.take_report());  // it lacks this failure
     recorder_.record_failure(std::string(to_string(failure->kind)), failure->text);
   }
   return failure.has_value();
@@ -220,16 +174,18 @@ bool Runner::Parts::record_store_failure(const Plan& plan) {
 
 // True if the run's verdict follows from what became of the store after its nodes were healed.
 bool Runner::Parts::record_failed_recovery(const Plan& plan, bool ended_well) {
-  if (!on_threads_ || plan.faults.empty() || offer_.network) return false;
+  const FaultInjector* const faults = clients_.faults();
+  if (!on_threads_ || plan.faults.empty() || faults == nullptr) return false;
   // A fault that found the adapter gone must not hide that it ended after an earlier restart.
-  const bool found_it_gone = !faults_->not_injected().empty() && cluster_ == nullptr &&
+  const bool found_it_gone = !faults->not_injected().empty() && cluster_ == nullptr &&
                              reporter_ != nullptr && reporter_->went_down();
-  if (faults_->problem() && !found_it_gone) return false;
-  const std::optional<Time> healed = faults_->healed_at();
+  if (faults->problem() && !found_it_gone) return false;
+  const std::optional<Time> healed = faults->healed_at();
   if (!healed) return false;
-  const Time limit = std::max(recovery_limit_, cluster_ == nullptr ? faults_->catch_up() : Time());
-  recovery_ = await_recovery(user_backend_, {info_, bare_history(), ended_well, limit,
-                                             scheduler_.now() - *healed, faults_->not_injected()});
+  const Time limit = std::max(recovery_limit_, cluster_ == nullptr ? faults->catch_up() : Time());
+  recovery_ =
+      await_recovery(user_backend_, {info_, bare_history(), ended_well, limit,
+                                     scheduler_.current().now() - *healed, faults->not_injected()});
   if (process_is_interrupted && recovery_.failure) {
     recovery_ = {.adapter_problem = "interrupted while waiting for the store to recover"};
   }
