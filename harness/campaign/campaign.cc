@@ -356,6 +356,10 @@ std::optional<Verdict> Campaign::run_one(Job& job, Worker& worker, std::uint64_t
     return std::nullopt;
   }
   count(job, worker, result);
+  if (std::string* const first = options_.first_history.get();
+      first != nullptr && !guided_ && job.seed == options_.first_seed && first->empty()) {
+    *first = worker.history_text();
+  }
   if (const Report& report = result.report;
       report.verdict != Verdict::kBreaks && (report.cut_off || report.contaminated)) {
     keep_unknown(job, worker, report.why);

@@ -156,6 +156,8 @@ struct CampaignOptions {
   /// If set, only as many of the `jobs` work as this says, and the others wait for it to rise.
   /// Needs `time`. From any thread.
   std::function<std::uint32_t()> jobs_for_load{};
+  /// If set, it gets the history of the run of `first_seed` as a file, unless it has one.
+  std::shared_ptr<std::string> first_history{};
 };
 
 /// A kind of violation that a campaign met, and the lowest seed that showed it.

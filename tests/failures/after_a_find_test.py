@@ -219,6 +219,19 @@ class Shown(Failures):
         said = self.replay("node a.js", *(call("put", key, "v1") for key in keys), call("get", keys[0]))
         self.assertEqual(len(set(re.findall(r"(?m)^  put.*", said))), 2, said)
 
+    def test_the_written_history_is_of_the_run_that_was_judged(self):
+        self.write("a.js", API + """// Only one process finds the file, and loses puts.
+        const fs = require('node:fs'), loses = fs.existsSync(`${__dirname}/once`);
+        if (loses) fs.unlinkSync(`${__dirname}/once`);
+        serve(() => {
+          const rows = new Map();
+          return {put(key, value) { if (!loses) rows.set(key, value); }, get: (key) => rows.get(key), contract: {keys: ['plain']}};
+        }, {disposable: true});""")
+        for code in 1, 0:
+            self.sh("touch once" if code else "true")
+            self.sh(f"causalcheck fuzz 'exec:node a.js' --seed 1 --runs 1 --history first.jsonl {FIND_ONLY}", code)
+            self.sh("causalcheck check first.jsonl", code)
+
     def test_long_rows_of_calls_are_folded_or_counted(self):
         self.write("a.js", API + "serve(() => ({put() {}, delete() {}, maintain() {}, get() {}}), {disposable: true});")
         mixed = [call("put", "b", "v2"), call("delete", "b")] * 50

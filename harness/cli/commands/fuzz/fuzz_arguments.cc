@@ -155,6 +155,7 @@ Attempt<CampaignOptions> campaign_of(const FuzzArguments& a) {
   options.plan.topics = a.topics;
   options.plan.pipeline = a.pipeline;
   options.jobs = a.jobs;
+  if (!a.history.empty()) options.first_history = std::make_shared<std::string>();
   options.on_violation = a.keep_going ? OnViolation::kKeepGoing : OnViolation::kStop;
   options.settings = judging->settings;
   options.plan.deletes = options.settings.deletes != Deletes::kNone;

@@ -29,8 +29,8 @@
 namespace causalcheck::cli {
 namespace {
 
-/// Writes the history of the first seed, whatever its verdict.
-std::optional<Unwritten> write_history(const std::string& path, const CampaignOptions& options) {
+/// Runs the first seed for its history, which a search or a resumed campaign has not recorded.
+std::optional<Unwritten> record_first_history(const CampaignOptions& options) {
   const std::shared_ptr<Subject> subject = subject_of(options);
   const Result<std::unique_ptr<Worker>> made = subject->make_worker(options);
   if (!made) return Unwritten{made.error().text, exit_code_of(made.error())};
@@ -38,10 +38,18 @@ std::optional<Unwritten> write_history(const std::string& path, const CampaignOp
   Watchdog watchdog(run_limit(options));
   worker.attach("history", watchdog.list());
   const RunResult result = worker.select(options.first_seed) ? worker.run() : RunResult();
-  const std::string history = result.failure ? "" : worker.history_text();
+  if (!result.failure) *options.first_history = worker.history_text();
   worker.detach();
   if (result.failure) return Unwritten{result.failure->text, exit_code_of(*result.failure)};
-  const Attempt<void> written = write_output(path, history);
+  return std::nullopt;
+}
+
+/// Writes the history of the first seed, whatever its verdict.
+std::optional<Unwritten> write_history(const std::string& path, const CampaignOptions& options) {
+  if (options.first_history->empty()) {
+    if (std::optional<Unwritten> problem = record_first_history(options)) return problem;
+  }
+  const Attempt<void> written = write_output(path, *options.first_history);
   if (!written) return Unwritten{written.error().text};
   return std::nullopt;
 }
