@@ -36,8 +36,9 @@ std::uint32_t JobsForLoad::jobs() {
   constexpr double kBytesOfAJobLeast = 512 << 20;
   const std::lock_guard lock(mutex_);
   const Clock::time_point now = Clock::now();
+  if (now - since_ < kSampleLeast) return jobs_;
   const std::chrono::duration<double> busy = busy_time();
-  if (now - since_ < kSampleLeast || busy <= busy_then_) return jobs_;
+  if (busy <= busy_then_) return jobs_;
   const double by_time =
       kShareOfProcessors * usable_processors() * jobs_ * ((now - since_) / (busy - busy_then_));
   const auto memory = static_cast<double>(usable_memory());
