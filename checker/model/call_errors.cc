@@ -92,9 +92,12 @@ bool is_doubtful_panic(const ApiCall& call, const History& history) {
 
 }  // namespace
 
+std::size_t bytes_in(const Datum& value) {
+  return value.text().size() + value["$bytes"].text().size() / 2;
+}
+
 bool has_huge_value(const Invocation& call) {
-  const Datum& value = call.arguments.at(1);
-  return value.text().size() + value["$bytes"].text().size() / 2 > kUsualValueBytesMax;
+  return bytes_in(call.arguments.at(1)) > kUsualValueBytesMax;
 }
 
 bool is_huge_write(std::size_t index, const History& history) {

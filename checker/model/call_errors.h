@@ -15,6 +15,8 @@ inline constexpr std::size_t kUsualListMax = 1200;
 /// It may fail a longer value with any error.
 inline constexpr std::size_t kUsualValueBytesMax = 1U << 20U;
 
+/// Of a text or of bytes; otherwise 0.
+[[nodiscard]] std::size_t bytes_in(const Datum& value);
 [[nodiscard]] bool has_huge_value(const Invocation& call);
 
 /// The kind of the fault that a true result of `buggify` is.

@@ -45,10 +45,10 @@ bool has_tiny_pieces(const ApiMenu& menu, TrialScript& trial, const Trials& tria
     trial.begin();
     return trials.steps;
   };
-  const Datum longest = std::ranges::max(menu.pools.unusual_values, {}, &bytes_in);
+  const Datum longest = std::ranges::max(menu.pools.unusual_values, {}, &model::bytes_in);
   const std::uint64_t of_any_put = steps_of(trial.next_value());
   return steps_of(longest) >
-         of_any_put + kStepsMax * bytes_in(longest) / model::kUsualValueBytesMax;
+         of_any_put + kStepsMax * model::bytes_in(longest) / model::kUsualValueBytesMax;
 }
 
 }  // namespace
@@ -76,7 +76,7 @@ bool drop_refused_sizes(ApiMenu& menu, Plan empty, Trials& trials, CallScript& s
   std::size_t longest = 0;
   for (std::size_t i = 0; i < places.size(); ++i) {
     const Invocation& made = script[places[i]].invocation;
-    longest = std::max(longest, bytes_in(made.arguments.at(1)));
+    longest = std::max(longest, model::bytes_in(made.arguments.at(1)));
     const bool is_usual = longest <= longest_value(menu.pools);
     const bool is_recorded = history != nullptr && i + 1 < history->api_calls.size();
     if (!is_recorded && is_usual) continue;

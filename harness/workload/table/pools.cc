@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "checker/byte_keys.h"
+#include "checker/model/call_errors.h"
 #include "harness/workload/table/dictionary.h"
 
 namespace causalcheck {
@@ -142,13 +143,9 @@ Pools pools_for(const TableOffer& offer) {
   return pools;
 }
 
-std::size_t bytes_in(const Datum& value) {
-  return value.text().size() + value["$bytes"].text().size() / 2;
-}
-
 std::size_t longest_value(const Pools& pools) {
   std::size_t longest = 0;
-  for (const Datum& one : pools.unusual_values) longest = std::max(longest, bytes_in(one));
+  for (const Datum& one : pools.unusual_values) longest = std::max(longest, model::bytes_in(one));
   return longest;
 }
 

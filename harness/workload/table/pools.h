@@ -47,8 +47,6 @@ struct Pools {
 /// All that the contract of `offer` allows.
 [[nodiscard]] Pools pools_for(const TableOffer& offer);
 
-/// Of a text or of bytes; otherwise 0.
-[[nodiscard]] std::size_t bytes_in(const Datum& value);
 /// The bytes of the longest value that the store has taken.
 [[nodiscard]] std::size_t longest_value(const Pools& pools);
 

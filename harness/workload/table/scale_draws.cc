@@ -132,10 +132,10 @@ class Scale : ScriptDraws {
   /// Puts a new value of at least so many bytes, and returns its size.
   std::size_t put(std::size_t key, std::size_t bytes) {
     Datum value = plain_value(menu.contract.values, ++commits_);
-    if (!value.is_number() && bytes > bytes_in(value)) value = lengthened(value, bytes);
+    if (!value.is_number() && bytes > model::bytes_in(value)) value = lengthened(value, bytes);
     calls.add_call(first_way_of(menu, ApiVerb::kPut), "A").arguments =
         Datum::of_list({key_of(key), value});
-    return bytes_in(value);
+    return model::bytes_in(value);
   }
 
   // The filler is random, since a store may compress it.
