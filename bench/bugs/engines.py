@@ -1,18 +1,46 @@
-"""Shows without CausalCheck what docs/results/bugs.md says against SQLite, LevelDB, LMDB and tdb: python3 engines.py."""
+"""Shows without CausalCheck what docs/results/bugs.md says against engines and pickleshare: python3 engines.py."""
 
 import contextlib
 import ctypes
 import ctypes.util
+import importlib
 import os
 import pathlib
+import re
 import resource
+import shutil
 import signal
 import sqlite3
+import subprocess
+import sys
 import tempfile
 from collections.abc import Callable
 from ctypes import byref, c_char_p, c_size_t, c_void_p
 
 VALUE = b"the value that was written"
+OPEN_TOKYO_CABINET = """
+import ctypes, sys
+library = ctypes.CDLL('libtokyocabinet.so.9')
+library.tchdbnew.restype, library.tchdberrmsg.restype = ctypes.c_void_p, ctypes.c_char_p
+db = ctypes.c_void_p(library.tchdbnew())
+writer, create, sync = 2, 4, 64
+if not library.tchdbopen(db, sys.argv[1].encode(), writer | create | sync):
+    print(library.tchdberrmsg(library.tchdbecode(db)).decode())
+library.tchdbclose(db)
+"""
+USE_XAPIAN = """
+import sys, xapian
+db = xapian.WritableDatabase(sys.argv[1], xapian.DB_CREATE_OR_OPEN | xapian.DB_FULL_SYNC)
+for value in sys.argv[2:]:
+    db.set_metadata('key', value)
+    db.commit()
+db.close()
+"""
+
+
+def require(holds: object, otherwise: str) -> None:
+    if not holds:
+        raise RuntimeError(otherwise)
 
 
 def flip_bit_of_value(file: pathlib.Path) -> None:
@@ -153,8 +181,60 @@ def tdb_with_a_part_of_its_first_write(folder: pathlib.Path) -> object:
     return "an empty database"
 
 
-def show(case: Callable[[pathlib.Path], object]) -> None:
-    """In a child process, since the engine may crash."""
+def tokyo_cabinet_with_a_kill_in_its_first_open(folder: pathlib.Path) -> object:
+    def error_of_open(file: pathlib.Path) -> str:
+        return subprocess.check_output([sys.executable, "-c", OPEN_TOKYO_CABINET, file], text=True).strip()
+
+    require(not error_of_open(folder / "intact") and not error_of_open(folder / "intact"), "it fails without a kill")
+    file = folder.resolve() / "db"
+    strace = ["strace", "-o", os.devnull, "-P", str(file), "--inject=write:signal=KILL:when=2"]
+    first = subprocess.run([*strace, sys.executable, "-c", OPEN_TOKYO_CABINET, file], check=False)
+    require(first.returncode == -signal.SIGKILL, "the first open was not killed")
+    require(error := error_of_open(file), "it opens")
+    raise OSError(error)
+
+
+def use_xapian_and_lose_power(db: pathlib.Path, *values: str) -> None:
+    """Commits each value and closes. Then undoes the last rename, if strace shows that no sync followed it."""
+    version, trace = db / "iamglass", db.with_name("trace")
+    replaced = version.read_bytes() if version.exists() else None
+    strace = ["strace", "-f", "-o", str(trace), "--trace=/^rename|sync"]
+    subprocess.run([*strace, sys.executable, "-c", USE_XAPIAN, db, *values], check=True)
+    last_call = re.findall(r"\w+\(.*", trace.read_text())[-1]
+    require(re.match(r'rename.*/v\.tmp", .*/iamglass"', last_call), f"the last call is {last_call}")
+    version.rename(db / "v.tmp")
+    if replaced is not None:
+        version.write_bytes(replaced)
+
+
+def xapian_with_a_power_loss_after_a_commit(folder: pathlib.Path) -> object:
+    xapian = importlib.import_module("xapian")  # it has no type stubs
+    subprocess.run([sys.executable, "-c", USE_XAPIAN, folder / "db", "old"], check=True)
+    use_xapian_and_lose_power(folder / "db", "new")
+    found = xapian.WritableDatabase(str(folder / "db"), xapian.DB_CREATE_OR_OPEN).get_metadata("key")
+    require(found == b"old", f"it reads {found}")
+    return f"{found} after committing b'new'"
+
+
+def xapian_with_a_power_loss_after_its_first_open(folder: pathlib.Path) -> object:
+    xapian = importlib.import_module("xapian")
+    use_xapian_and_lose_power(folder / "db")
+    try:
+        xapian.WritableDatabase(str(folder / "db"), xapian.DB_CREATE_OR_OPEN)
+    except xapian.DatabaseError as error:
+        raise OSError(str(error)) from error
+    raise RuntimeError("it opens")
+
+
+def pickleshare_with_a_backslash_in_a_key(folder: pathlib.Path) -> object:
+    db = importlib.import_module("pickleshare").PickleShareDB(folder)  # it has no type stubs
+    db["a\\b"] = VALUE
+    require(db.keys() == ["a/b"] and "a/b" not in db, f"it lists {db.keys()}")
+    return f"the keys {db.keys()} after writing a\\b"
+
+
+def show(case: Callable[[pathlib.Path], object]) -> bool:
+    """In a child process, since the engine may crash. False if the case raises anything but the engine's OSError."""
     print(case.__name__.replace("_", " "), end=": ", flush=True)
     with tempfile.TemporaryDirectory() as folder:
         if (child := os.fork()) == 0:
@@ -162,12 +242,20 @@ def show(case: Callable[[pathlib.Path], object]) -> None:
                 print("read", case(pathlib.Path(folder)), flush=True)
             except OSError as error:
                 print(error, flush=True)
+            except Exception as error:
+                print("not reproduced:", error, flush=True)
+                os._exit(1)
             os._exit(0)
         if os.WIFSIGNALED(status := os.waitpid(child, 0)[1]):
             print("ended by", signal.Signals(os.WTERMSIG(status)).name)
+    return os.waitstatus_to_exitcode(status) != 1
 
 
-for one in (sqlite_with_a_flipped_bit, leveldb_with_a_flipped_bit, leveldb_with_a_put_after_a_full_disk,
-            leveldb_with_a_manifest_that_ends_in_zeros, lmdb_with_a_flipped_bit, lmdb_with_a_truncated_file, lmdb_with_half_of_its_first_write,
-            tdb_with_a_part_of_its_first_write):
-    show(one)
+if not shutil.which("strace"):
+    sys.exit("This needs strace.")
+shown = [show(one) for one in (
+    sqlite_with_a_flipped_bit, leveldb_with_a_flipped_bit, leveldb_with_a_put_after_a_full_disk,
+    leveldb_with_a_manifest_that_ends_in_zeros, lmdb_with_a_flipped_bit, lmdb_with_a_truncated_file, lmdb_with_half_of_its_first_write,
+    tdb_with_a_part_of_its_first_write, tokyo_cabinet_with_a_kill_in_its_first_open, xapian_with_a_power_loss_after_a_commit,
+    xapian_with_a_power_loss_after_its_first_open, pickleshare_with_a_backslash_in_a_key)]
+sys.exit(0 if all(shown) else 1)

@@ -64,6 +64,15 @@ const BUGS = {
     cache.set('__proto__', 'v');
     return {expected: ['v', ['__proto__']], got: [cache.get('__proto__'), cache.keys()]};
   },
+  async 'cacache'() {
+    const cacache = load('cacache'), folder = fs.mkdtempSync(`${os.tmpdir()}/cacache-`);
+    await cacache.put(folder, 'a', 'other');
+    await cacache.put(folder, '__proto__', 'v');
+    const {data} = await cacache.get(folder, '__proto__');  // which throws if the key was not stored
+    const listed = Object.keys(await cacache.ls(folder)).sort();
+    fs.rmSync(folder, {recursive: true});
+    return {expected: ['v', ['__proto__', 'a']], got: [String(data), listed]};
+  },
   async 'keyv'() {
     const keyv = new (load('keyv').Keyv)();
     await keyv.set('a', 'old', 1);
