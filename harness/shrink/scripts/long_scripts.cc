@@ -190,10 +190,13 @@ CallScript with_numbered_values(CallScript script) {
 }
 
 void shrink(const CallScript& best, const TryScript& attempt) {
+  // Whether `best` has that form afterwards. Its values do not count.
   const auto rearrange = [&](const CallScript& other) {
-    const auto call = &ScriptEntry::invocation;
-    if (std::ranges::equal(other, best, {}, call, call) || !attempt(reading_all(other, best)))
-      return false;
+    const auto is_alike = [](const ScriptEntry& one, const ScriptEntry& same) {
+      return one.invocation.verb == same.invocation.verb && key_in(one) == key_in(same);
+    };
+    if (std::ranges::equal(other, best, is_alike)) return true;
+    if (!attempt(reading_all(other, best))) return false;
     drop_reads(best, attempt);
     return true;
   };
