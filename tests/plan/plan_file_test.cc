@@ -29,6 +29,26 @@ std::string with(std::string text, const std::string& from, const std::string& t
   return text.replace(at, from.size(), to);
 }
 
+TEST(PlanFile, EveryDrawnSequenceOfLongFaultsReadsBack) {
+  const std::array<std::string, 10> kinds{"partition",  "pause",    "crash",     "power-loss",
+                                          "io-error",   "shutdown", "slow-disk", "disk-loss",
+                                          "membership", "upgrade"};
+  for (std::uint32_t chosen = 1; chosen < 1U << kinds.size(); ++chosen) {
+    PlanOptions options{.backend = "cluster:a.json"};
+    options.long_faults = {.one_in = 1,
+                           .failover_ms = chosen % 5 == 0 ? 20'000U : 300U,
+                           .cuts_links = chosen % 3 != 0,
+                           .stops_all = chosen % 7 != 0,
+                           .in_sequence = true,
+                           .nodes = 3};
+    for (std::size_t i = 0; i < kinds.size(); ++i) {
+      if ((chosen >> i & 1U) != 0) options.long_faults.kinds.push_back(kinds.at(i));
+    }
+    for (const std::uint32_t seed : {1U, 2 * chosen, 2 * chosen + 1})
+      ASSERT_EQ(problem_of(plan_to_json(draw_plan(options, seed))), "") << chosen << ' ' << seed;
+  }
+}
+
 TEST(PlanFile, ComesBackAsItWentOut) {
   for (std::uint64_t seed = 0; seed < 200; ++seed) {
     const Plan plan = draw_plan({}, seed);

@@ -312,9 +312,11 @@ Attempt<void> validate_long_faults(const Plan& plan) {
   for (const LongFault& fault : long_faults_of(plan)) {
     if (const auto ok = validate(fault); !ok) return ok;
     if (fault.overlaps && !can_be_overlapped) {
-      return Refusal::because("a long fault that overlaps has to follow a partition");
+      return Refusal::because(
+          "a long fault that overlaps has to follow a partition or a slow disk");
     }
-    can_be_overlapped = fault.kind == to_string(FaultKind::kPartition);
+    can_be_overlapped = fault.kind == to_string(FaultKind::kPartition) ||
+                        fault.kind == to_string(FaultKind::kSlowDisk);
   }
   return refuse_outside("the number of later_faults", plan.later_faults.size(), 0, kLongFaultsMax);
 }
