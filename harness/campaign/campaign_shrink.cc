@@ -277,7 +277,9 @@ class ShrinkSearch {
     return TrialRunner{runner_->runner(), runner_->watch(), powers_of(*backend_).api};
   }
   [[nodiscard]] Symptom symptom() const {
-    return {wanted_, failed_->report, failed_->history, is_exact_};
+    Symptom symptom(wanted_, failed_->report, failed_->history, is_exact_);
+    if (has_long_fault(failed_->plan)) symptom.accept_wrong_results();
+    return symptom;
   }
 
   /// None for a backend in this process, whose runs are fast enough to shrink their choices.

@@ -6,8 +6,40 @@
 #include <string>
 #include <vector>
 
+#include "harness/shrink/scripts/fewer_long_faults.h"
+#include "harness/workload/plan/long_fault.h"
+
 namespace causalcheck {
 namespace {
+
+TEST(LostWriteGuesses, PutDuringAnEarlierPartitionOfTheLeader) {
+  using enum LongFault::Target;
+  Plan plan;
+  set_long_faults({{.kind = "partition",
+                    .target = kLeader,
+                    .length_ms = 900,
+                    .recovery_ms = 98,
+                    .in_sequence = true},
+                   {.kind = "crash", .target = kAll, .length_ms = 250, .in_sequence = true},
+                   {.kind = "power-loss", .target = kAll, .length_ms = 250, .in_sequence = true}},
+                  plan);
+  const ScriptEntry put{.verb = Verb::kInvoke,
+                        .due_ms = 200,
+                        .invocation = {ApiVerb::kPut, {}, Datum::of_list({"a", "v1"})},
+                        .is_involved = true,
+                        .due_fault = 1};
+  ScriptEntry get = put;
+  get.invocation = {ApiVerb::kGet, {}, Datum::of_list({"a"})};
+
+  const std::vector<PlanAndScript> guesses = with_fewer_long_faults(plan, {put, put, put, get});
+  ASSERT_GT(guesses.size(), 1U);
+  const auto& [one, calls] = guesses[1];
+  EXPECT_EQ(one.faults, std::vector<std::string>{"partition"});
+  ASSERT_EQ(calls.size(), 2U);
+  EXPECT_EQ(calls[0].due_ms, 2U);
+  EXPECT_EQ(calls[1].due_ms, 1000U);
+  EXPECT_TRUE(calls[1].reconnects);
+}
 
 TEST(RacingGuesses, IncludeTheRaceOnTheMisreadKeyAlone) {
   CallScript script;

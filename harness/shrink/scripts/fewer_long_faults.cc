@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
+#include <set>
+#include <string>
 #include <utility>
 
 #include "harness/shrink/scripts/script_edits.h"
@@ -12,6 +15,11 @@ namespace causalcheck {
 namespace {
 
 using FaultNumbers = std::vector<std::uint32_t>;  // ascending
+
+/// When a call is due that follows `fault` and its recovery.
+std::uint32_t time_after(const LongFault& fault) {
+  return std::min(fault.length_ms + fault.recovery_ms + 2, kLongFaultMaxMs);
+}
 
 PlanAndScript with_only(const FaultNumbers& kept, Plan plan, const CallScript& script) {
   const std::vector<LongFault> all = long_faults_of(plan);
@@ -35,9 +43,7 @@ PlanAndScript with_only(const FaultNumbers& kept, Plan plan, const CallScript& s
         static_cast<std::uint32_t>(std::ranges::upper_bound(kept, entry.due_fault) - kept.begin());
     // A call of a dropped fault is made once the kept fault before it is over.
     if (!is_kept(entry.due_fault)) {
-      const LongFault& before = up_to_it == 0 ? all.front() : faults[up_to_it - 1];
-      entry.due_ms =
-          up_to_it == 0 ? 0 : std::min(before.length_ms + before.recovery_ms + 2, kLongFaultMaxMs);
+      entry.due_ms = up_to_it == 0 ? 0 : time_after(faults[up_to_it - 1]);
     }
     entry.due_fault = std::max(up_to_it, 1U) - 1;
   }
@@ -47,7 +53,7 @@ PlanAndScript with_only(const FaultNumbers& kept, Plan plan, const CallScript& s
 }
 
 /// The faults in the order in which they are suspected: those during which the calls of the failure
-/// were made, then the later ones, then the earlier ones.
+/// were made, then the later ones, then the earlier ones. Those after the failure come last.
 FaultNumbers by_suspicion(std::uint32_t count, const CallScript& script) {
   FaultNumbers order;
   const auto add = [&](std::uint32_t fault) {
@@ -58,8 +64,13 @@ FaultNumbers by_suspicion(std::uint32_t count, const CallScript& script) {
   }
   const bool has_clue = std::ranges::any_of(script, &ScriptEntry::is_involved);
   const std::uint32_t first = order.empty() ? (has_clue ? 0 : count) : std::ranges::min(order);
-  for (std::uint32_t fault = first; fault < count; ++fault) add(fault);
+  const auto last =
+      std::find_if(script.rbegin(), script.rend(), std::mem_fn(&ScriptEntry::is_involved));
+  const bool shows_in_fault = last != script.rend() && last->due_ms > 0 && !last->writes();
+  const std::uint32_t begun = shows_in_fault ? std::min(count, last->due_fault + 1) : count;
+  for (std::uint32_t fault = first; fault < begun; ++fault) add(fault);
   for (std::uint32_t fault = first; fault-- > 0;) add(fault);
+  for (std::uint32_t fault = begun; fault < count; ++fault) add(fault);
   return order;
 }
 
@@ -82,33 +93,61 @@ CallScript with_final_read(ScriptEntry put, const CallScript& script) {
   return as_they_stand({put, {.verb = Verb::kInvoke, .invocation = {ApiVerb::kSettle}}, read});
 }
 
+/// Such a `guess` of a table with a plain get, on a new connection and once its one fault is over.
+/// A final read would wait for a lost write until its time is up.
+PlanAndScript without_settling(PlanAndScript guess) {
+  ScriptEntry read = guess.script.back();
+  read.reconnects = true;
+  read.due_ms = time_after(*guess.plan.long_fault);
+  guess.script = as_they_stand({guess.script.front(), read});
+  return guess;
+}
+
 /// The newest put of the failure and the final read of its key, with one fault at a time. Most
 /// failures of clusters are a lost write, and their runs are too slow to delete down to it.
 std::vector<PlanAndScript> lost_write_guesses(const Plan& plan, const CallScript& script,
                                               FaultNumbers suspects) {
-  constexpr std::size_t kSuspectsMax = 3;
+  constexpr std::size_t kSuspectsMax = 4;
+  constexpr std::uint32_t kJustAfterStrikeMs = 2;
   const auto put = std::find_if(script.rbegin(), script.rend(), [](const ScriptEntry& entry) {
     return entry.is_involved && (entry.is(Verb::kPut) || (entry.is(Verb::kInvoke) &&
                                                           entry.invocation.verb == ApiVerb::kPut));
   });
   if (put == script.rend()) return {};
-  CallScript calls = with_final_read(*put, script);
-  if (calls.size() >= script.size()) return {};
+  const CallScript plain = with_final_read(*put, script);
+  if (plain.size() >= script.size()) return {};
   const std::vector<LongFault> faults = long_faults_of(plan);
   const auto hits_all = [&](std::uint32_t fault) {
     return faults[fault].target == LongFault::Target::kAll;
   };
-  std::stable_partition(suspects.begin(), suspects.end(), hits_all);
-  std::stable_partition(suspects.begin(), suspects.end(),
-                        [&](std::uint32_t fault) { return fault == put->due_fault; });
-  suspects.resize(std::min(suspects.size(), kSuspectsMax));
+  // A leader that is cut off may go on taking writes.
+  const auto isolates = [&](std::uint32_t fault) {
+    return faults[fault].kind == to_string(FaultKind::kPartition) &&
+           faults[fault].target == LongFault::Target::kLeader;
+  };
+  std::ranges::stable_sort(suspects, {}, [&](std::uint32_t fault) {
+    return fault == put->due_fault ? 0 : isolates(fault) ? 1 : hits_all(fault) ? 2 : 3;
+  });
+  std::set<std::pair<std::string, LongFault::Target>> tried;
   std::vector<PlanAndScript> guesses;
+  std::vector<PlanAndScript> settled;
   for (const std::uint32_t fault : suspects) {
-    // No write succeeds while all nodes are down, and one after that meets no fault.
-    calls.front().due_ms = hits_all(fault) ? 0 : put->due_ms;
-    calls.front().due_fault = hits_all(fault) ? 0 : put->due_fault;
-    guesses.push_back(with_only({fault}, plan, calls));
+    if (settled.size() == kSuspectsMax) break;
+    if (!tried.emplace(faults[fault].kind, faults[fault].target).second) continue;
+    // No write succeeds while all nodes are down, and one after that meets no fault. The newest put
+    // may come long after the fault that lost an earlier one.
+    CallScript calls = plain;
+    ScriptEntry& write = calls.front();
+    if (hits_all(fault)) {
+      write.due_ms = write.due_fault = 0;
+    } else if (isolates(fault) || fault < put->due_fault) {
+      write.due_ms = kJustAfterStrikeMs;
+      write.due_fault = fault;
+    }
+    settled.push_back(with_only({fault}, plan, calls));
+    if (put->is(Verb::kInvoke)) guesses.push_back(without_settling(settled.back()));
   }
+  guesses.insert(guesses.end(), settled.begin(), settled.end());
   return guesses;
 }
 

@@ -154,7 +154,8 @@ const Violation* Symptom::violation_in(const Report& report) const {
   if (const Violation* const same = broken_as(kind_, report, nullptr)) return same;
   if (is_exact_ || group_ > Group::kWrongResult) return nullptr;
   for (const Violation* const other : all_violations(report)) {
-    if (group_of(*other) == group_) return other;
+    const Group group = group_of(*other);
+    if (group == group_ || (takes_wrong_results_ && group == Group::kWrongResult)) return other;
   }
   return nullptr;
 }

@@ -21,6 +21,10 @@ class Symptom {
   /// `is_exact`, no other fingerprint will do.
   Symptom(std::string kind, const Report& report, const History& history, bool is_exact);
 
+  /// For runs so slow that guesses have to do. Those have few calls, and of a table the model then
+  /// reports a lost write that a guarantee of sessions has named.
+  void accept_wrong_results() { takes_wrong_results_ = group_ == Group::kWriteIsNotThere; }
+
   [[nodiscard]] bool is_shown_by(const RunResult& run) const;
   /// The violation that shows it; null if there is none, or if it is an error.
   [[nodiscard]] const Violation* violation_in(const Report& report) const;
@@ -55,6 +59,7 @@ class Symptom {
   bool is_exact_;
   bool is_of_keys_;
   ContractBounds bounds_;
+  bool takes_wrong_results_ = false;
   bool is_only_store_failure_ = false;
   std::string failed_at_{};  // the top frame of the store's failure
 };
