@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <iterator>
 #include <map>
-#include <ranges>
 #include <set>
 #include <string>
 #include <vector>
@@ -138,7 +137,8 @@ CallScript as_fill_and_overwrites(const CallScript& script, double factor) {
   };
   std::map<Datum, const ScriptEntry*> left;
   std::size_t writes = 0;
-  for (const ScriptEntry& entry : script | std::views::filter(is_counted)) {
+  for (const ScriptEntry& entry : script) {
+    if (!is_counted(entry)) continue;
     ++writes;
     left[key_in(entry)] = &entry;
     if (!is_put(entry)) left.erase(key_in(entry));
