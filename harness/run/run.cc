@@ -14,6 +14,7 @@
 #include "harness/run/api_run.h"
 #include "harness/run/burst.h"
 #include "harness/run/checked_in.h"
+#include "harness/run/coverage.h"
 #include "harness/run/decided_calls.h"
 #include "harness/run/inconclusive.h"
 #include "harness/run/interrupted.h"

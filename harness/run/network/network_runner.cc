@@ -7,6 +7,7 @@
 #include "harness/run/network/network_run.h"
 #include "harness/store/call_breakpoint.h"
 #include "harness/store/output_marks.h"
+#include "harness/store/simulated.h"
 #include "harness/workload/table/gap_table.h"
 
 namespace causalcheck {
