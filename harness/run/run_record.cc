@@ -98,7 +98,7 @@ HistoryHeader header_of_run(const Plan& plan) {
   HistoryHeader header;
   header.seed = plan.seed;
   header.run = std::string(RunTag(run_id(plan)).text());
-  header.config = plan_to_config(plan, &header.plan_hash);
+  header.config = plan_to_config_and_hash(plan, header.plan_hash);
   header.faults = plan.faults;
   return header;
 }

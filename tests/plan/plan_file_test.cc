@@ -192,7 +192,8 @@ TEST(PlanFile, KeepsABackendNameThatIsNoUtf8Readable) {
 }
 
 TEST(PlanFile, StandsInTheConfigOfAHeader) {
-  const auto loaded = plan_of_config(plan_to_config(full_plan()));
+  std::string (*const as_released)(const Plan&) = plan_to_config;
+  const auto loaded = plan_of_config(as_released(full_plan()));
   ASSERT_TRUE(loaded.has_value()) << loaded.error().text;
   EXPECT_EQ(loaded->plan, full_plan());
   EXPECT_TRUE(loaded->as_saved());

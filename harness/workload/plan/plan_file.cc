@@ -335,10 +335,15 @@ Attempt<LoadedPlan> read_plan(const std::string& path) {
   return loaded;
 }
 
-std::string plan_to_config(const Plan& plan, std::string* hash) {
+std::string plan_to_config(const Plan& plan) {
+  std::string hash;
+  return plan_to_config_and_hash(plan, hash);
+}
+
+std::string plan_to_config_and_hash(const Plan& plan, std::string& hash) {
   Json config;
   config["plan"] = plan_and_hash(plan);
-  if (hash != nullptr) *hash = config["plan"]["hash"].get<std::string>();
+  hash = config["plan"]["hash"].get<std::string>();
   return dumped(config);
 }
 

@@ -40,8 +40,10 @@ struct LoadedPlan {
 /// The same for the file at `path`, or standard input for "-". Errors name the path, too.
 [[nodiscard]] Attempt<LoadedPlan> read_plan(const std::string& path);
 
-/// The "config" of a history's header: an object that holds the plan. `hash` gets its plan_hash.
-[[nodiscard]] std::string plan_to_config(const Plan& plan, std::string* hash = nullptr);
+/// The "config" of a history's header: an object that holds the plan.
+[[nodiscard]] std::string plan_to_config(const Plan& plan);
+/// The same, and `hash` gets its plan_hash.
+[[nodiscard]] std::string plan_to_config_and_hash(const Plan& plan, std::string& hash);
 
 /// The plan in a "config". Errors: there is none, or as parse_plan.
 [[nodiscard]] Attempt<LoadedPlan> plan_of_config(std::string_view config);
