@@ -25,6 +25,7 @@ add_subdirectory(protocols/scenarios)
 add_subdirectory(protocols/sites)
 add_subdirectory(stores/sqlite)
 add_subdirectory(hosts/threads)
+add_subdirectory(hosts/virtual_time)
 add_subdirectory(protocols/vsync)
 
 # The one list of adapters: what causalcheck_add_adapter made, and what it left out for want of a library. Of an

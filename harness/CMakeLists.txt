@@ -241,6 +241,7 @@ causalcheck_add_library(
     run/run_again.cc run/run_again.h
     run/run_calls.cc
     run/run_parts.h
+    run/remote_run.h
     run/run_record.cc run/run_record.h
     run/run_scheduler.cc run/run_scheduler.h
     run/run_setup.cc run/run_setup.h

@@ -176,12 +176,16 @@ Attempt<std::string> write_artifact(const std::string& out, const std::string& n
   return folder.string();
 }
 
+Attempt<std::string> text_of_server_log(const ServerLog& server) {
+  return server.text ? *server.text : end_of_log(server.log);
+}
+
 Attempt<void> write_server_logs(const std::string& folder, const std::vector<ServerLog>& servers) {
   if (servers.empty()) return {};
   const std::filesystem::path place = std::filesystem::path(folder) / "servers";
   if (const auto made = make_folders(place); !made) return made.error();
   for (const ServerLog& server : servers) {
-    const Attempt<std::string> said = server.text ? *server.text : end_of_log(server.log);
+    const Attempt<std::string> said = text_of_server_log(server);
     if (!said) return said.error();
     const auto written = write_file_atomically(place / (uploadable_name(server.name) + ".log"),
                                                server.start_command + "\n" + scrub_secrets(*said));

@@ -77,6 +77,8 @@ inline constexpr const char* kRunFactsFile = "run.json";
 /// Errors: whatever the system says, with the path.
 [[nodiscard]] Attempt<void> write_server_logs(const std::string& folder,
                                               const std::vector<ServerLog>& servers);
+/// What that keeps of one of them. Errors: its file cannot be read.
+[[nodiscard]] Attempt<std::string> text_of_server_log(const ServerLog& server);
 inline constexpr std::size_t kServerLogBytesMax = std::size_t{1} << 20U;
 
 /// Writes what took effect on the connections of the run into the artifact's `folder`: network.txt.

@@ -285,12 +285,13 @@ class ShrinkSearch {
   /// None for a backend in this process, whose runs are fast enough to shrink their choices.
   std::optional<FailedScript> as_script(bool in_folder) {
     Runner& runner = runner_->runner();
-    if (found_.plan_run) {
+    // The plan of seeded threads stays as it was drawn, and lacks the times of its calls.
+    if (found_.plan_run && !(runner.has_seeded_threads() && found_.plan.script.empty())) {
       const History& history = found_.plan_run->history;
       return failed_script(found_.plan, history, recorded_report(options_, found_, history),
                            in_folder);
     }
-    if (runner.simulation() == nullptr) return std::nullopt;
+    if (!found_.plan_run && runner.simulation() == nullptr) return std::nullopt;
     const RunResult run = runner_->again(found_.plan, nullptr);
     if (run.failure || !classes_of(run).contains(wanted_)) return std::nullopt;
     return FailedScript{runner.script_plan(found_.plan), runner.history(), run.report};
@@ -533,6 +534,7 @@ Attempt<void> shrink_one(const CampaignOptions& options, Backend* backend,
   std::optional<HistoryFile> recorded = found.plan_run;
   note_shrunk(found, search, shrunk, on_threads);
   if (found.shrunk_comes_first()) add_step_notes(steps, found.notes);
+  if (confirmed->fresh && confirmed->fresh->has_diverged) found.notes.emplace_back(kDivergedNote);
   if (!confirmed->folder) return confirmed->folder.error();
   if (confirmed->folder->empty()) return {};
   found.shrunk_folder = *confirmed->folder;

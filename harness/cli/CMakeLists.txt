@@ -95,6 +95,7 @@ causalcheck_add_program(
     commands/cmd_selftest.cc
     commands/cmd_serve.cc
     commands/cmd_test.cc
+    commands/cmd_virtual_time.cc
     commands/commands.h
     commands/fuzz/fuzz_arguments.cc commands/fuzz/fuzz_arguments.h
     commands/fuzz/fuzz_faults.cc commands/fuzz/fuzz_faults.h
@@ -120,7 +121,7 @@ causalcheck_add_program(
     options/own_place.cc options/own_place.h
     options/room_to_judge.cc options/room_to_judge.h
     options/values.cc options/values.h
-  DEPS causalcheck::adapters causalcheck::adapter_broadcast causalcheck::adapter_exec causalcheck::doctor causalcheck::fixtures
+  DEPS causalcheck::adapters causalcheck::adapter_broadcast causalcheck::adapter_cluster causalcheck::adapter_exec causalcheck::doctor causalcheck::fixtures
        causalcheck::harness causalcheck::live causalcheck::servers causalcheck::checker CLI11::CLI11 fmt::fmt
        nlohmann_json::nlohmann_json pugixml::pugixml causalcheck::scenarios causalcheck::search causalcheck::shards
        causalcheck::print causalcheck::sync_bugs)

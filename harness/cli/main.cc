@@ -132,6 +132,7 @@ int run(int argc, const char* const* argv) {
   add_selftest(program, action);
   add_serve(program, action);
   add_test(program, action);
+  add_virtual_time(program, action);
   add_help_commands(program, action);
   hide_secrets_of_backends(program);
   if (asks_for_json(argc, argv)) answer_in_json();

@@ -46,7 +46,8 @@ class FailsOver {
   [[nodiscard]] virtual Result<void> begin_outage(const Outage& outage) = 0;
   /// Also called after `begin_outage` has failed.
   [[nodiscard]] virtual Result<void> end_outage(const Outage& outage) = 0;
-  /// What the last power loss, I/O error or shutdown did, in words, where that is known.
+  /// What the last fault of a disk, a link or a clock, or the last shutdown did, in words, where
+  /// that is known.
   [[nodiscard]] virtual std::string last_losses() const { return {}; }
   /// As `leader`, during an outage. Errors: also kDeadline, if asking takes longer than `wait`.
   [[nodiscard]] virtual Result<std::string> leader_within(Time /*wait*/) { return leader(); }

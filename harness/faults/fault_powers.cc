@@ -42,6 +42,7 @@ std::optional<FaultSet> profile_of(std::string_view word, const FaultPowers& pow
   FaultSet heavy = can_undergo(powers);
   heavy.erase(FaultKind::kStaleList);  // S3 has not done that since 2020
   heavy.erase(FaultKind::kCorruption);
+  heavy.erase(FaultKind::kBadClock);  // a lease may rely on clocks
   // S3 applies a request once. Only a client library or a proxy that retries it doubles it.
   if (powers.simulation != nullptr) heavy.erase(FaultKind::kDuplicate);
   return heavy;
@@ -79,6 +80,9 @@ std::string_view lacks_for_disk_fault(FaultKind kind, const FaultPowers& powers)
   if (kind == FaultKind::kMembership)
     return R"(it needs a cluster file with "join" and "leave", and several nodes)";
   if (kind == FaultKind::kShutdown) return "it needs a cluster file";
+  if (kind == FaultKind::kBadLink)
+    return "it needs a cluster file with several nodes, and --simulate";
+  if (kind == FaultKind::kBadClock) return "it needs a cluster file, and --simulate";
   const DiskFaults* const disk = powers.folder == nullptr ? nullptr : powers.folder->disk_faults();
   if (powers.folder != nullptr && disk == nullptr) return "it needs plain threads";
   if (kind == FaultKind::kUpgrade) {

@@ -224,9 +224,10 @@ void LongFaultDriver::end_fault() {
   healed_at_ = timeline_.faults[open.fault].end = scheduler_.now();
   const FaultKind kind = open.outage.kind;
   if (kind == FaultKind::kIoError && !power_.has_failed_file_calls()) ++idle_io_errors_;
-  const bool damages =
-      kind == FaultKind::kPowerLoss || kind == FaultKind::kIoError || kind == FaultKind::kShutdown;
-  const std::string losses = damages ? power_.last_losses() : "";
+  constexpr FaultSet kDescribed =
+      kFaultsOfVirtualTime |
+      FaultSet{FaultKind::kPowerLoss, FaultKind::kIoError, FaultKind::kShutdown};
+  const std::string losses = kDescribed.contains(kind) ? power_.last_losses() : "";
   recorder_.describe_fault(
       open.window, fmt::format("for {:.1f} s{}{}{}", std::chrono::duration<double>(length).count(),
                                open.leader && nodes_.size() > 1

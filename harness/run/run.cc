@@ -75,6 +75,10 @@ void waive_all_but_integrity(Declaration& declared) {
 
 // `recorded` is the run to make again, or null.
 RunResult Runner::Parts::run(const Plan& plan, const History* recorded, Guide* guide) {
+  if (remote_ != nullptr) {
+    remote_run_ = remote_->run(plan, options_, [this] { ++progress_; });
+    return remote_run_.result;
+  }
   if (!suspensions_) return run_in_turn(plan, recorded, guide);
   for (std::uint32_t tries = 1;; ++tries) {
     const std::uint64_t suspended = suspensions_->count();
@@ -449,6 +453,7 @@ std::optional<RunFailure> Runner::Parts::new_misuse() {
 
 // A plan without `records_calls` gets calls only to name its methods and values in explanations.
 const History& Runner::Parts::history() {
+  if (remote_ != nullptr) return remote_run_.history;
   const bool is_plain = recorder_.variants().empty() && recorder_.unusual_values().empty();
   if (abandoned_ || (!recorded_.records_calls && is_plain) || std::exchange(is_described_, true)) {
     return recorder_.history();
@@ -472,7 +477,13 @@ LastRun Runner::Parts::last_run() {
           clients_.cascade().could(),
           on_threads_,
           folder_ != nullptr,
-          simulation_ != nullptr};
+          simulation_ != nullptr,
+          remote_ == nullptr ? nullptr : &remote_run_};
+}
+
+const FaultTimeline* Runner::Parts::fault_timeline() const {
+  if (remote_run_.timeline) return &*remote_run_.timeline;
+  return long_fault() == nullptr ? nullptr : &long_fault()->timeline();
 }
 
 Runner::Runner(Backend& backend, RunnerOptions options)
@@ -503,11 +514,10 @@ HistoryFile Runner::history_file(const Plan& plan) const {
   return parts_->last_run().history_file(plan);
 }
 std::string Runner::network_log() const { return parts_->network_log(); }
-const FaultTimeline* Runner::fault_timeline() const {
-  return parts_->long_fault() == nullptr ? nullptr : &parts_->long_fault()->timeline();
-}
+const FaultTimeline* Runner::fault_timeline() const { return parts_->fault_timeline(); }
 const BackendDeclaration& Runner::declared() const { return parts_->declared(); }
 Simulated* Runner::simulation() const { return parts_->simulation(); }
+bool Runner::has_seeded_threads() const { return parts_->is_remote(); }
 std::vector<std::string> Runner::nodes_that_can_lag() const { return parts_->nodes_that_can_lag(); }
 Watch Runner::watched_by(WatchList& watches) const {
   return Watch(

@@ -193,6 +193,9 @@ class Runner {
   [[nodiscard]] const BackendDeclaration& declared() const;
   /// Null unless the backend is an adapter program in lock step.
   [[nodiscard]] Simulated* simulation() const;
+  /// Whether the backend is on threads, but these are simulated: the plan's seed schedules them.
+  /// Such a plan is its own `explicit_plan`.
+  [[nodiscard]] bool has_seeded_threads() const;
   /// Those that a replay may let lag (CallDelays). None of a feed, where what is late counts as
   /// missing.
   [[nodiscard]] std::vector<std::string> nodes_that_can_lag() const;

@@ -28,14 +28,14 @@ inline constexpr std::uint32_t kReplaysOnThreads = 10;
 
 /// How often a recorded run is made again: once where it comes out the same each time.
 [[nodiscard]] inline std::uint32_t times_again(const Runner& runner) {
-  return runner.declared().execution == Execution::kThreads ? kReplaysOnThreads : 1;
+  const bool varies =
+      runner.declared().execution == Execution::kThreads && !runner.has_seeded_threads();
+  return varies ? kReplaysOnThreads : 1;
 }
 
 /// The same for `plan`, which may ask for more.
 [[nodiscard]] inline std::uint32_t times_again(const Runner& runner, const Plan& plan) {
-  return runner.declared().execution == Execution::kThreads
-             ? std::max(kReplaysOnThreads, plan.tries)
-             : 1;
+  return times_again(runner) > 1 ? std::max(kReplaysOnThreads, plan.tries) : 1;
 }
 
 /// One more run of `plan`. On threads with the calls of `recorded` in their order, where there is a

@@ -14,6 +14,7 @@
 #include "harness/run/record/listed_entries.h"
 #include "harness/run/record/recorder.h"
 #include "harness/run/recovery.h"
+#include "harness/run/remote_run.h"
 #include "harness/run/run.h"
 #include "harness/run/run_points.h"
 #include "harness/run/run_record.h"
@@ -43,14 +44,21 @@ class Runner::Parts {
   RunResult run(const Plan& plan, const History* recorded, Guide* guide = nullptr);
   [[nodiscard]] LastRun last_run();
   [[nodiscard]] const History& history();
-  [[nodiscard]] const History& bare_history() const { return recorder_.history(); }
-  [[nodiscard]] const std::vector<std::uint32_t>& consumed() const { return scheduler_.consumed(); }
+  [[nodiscard]] const History& bare_history() const {
+    return remote_ != nullptr ? remote_run_.history : recorder_.history();
+  }
+  [[nodiscard]] const std::vector<std::uint32_t>& consumed() const {
+    return remote_ != nullptr ? remote_run_.consumed : scheduler_.consumed();
+  }
   [[nodiscard]] std::string network_log() const {
+    if (remote_ != nullptr) return remote_run_.network_log;
     return clients_.was_on_wire() ? clients_.faults()->network_log() : std::string();
   }
   [[nodiscard]] const LongFaultDriver* long_fault() const {
     return clients_.faults() != nullptr && !abandoned_ ? clients_.faults()->long_fault() : nullptr;
   }
+  [[nodiscard]] const FaultTimeline* fault_timeline() const;
+  [[nodiscard]] bool is_remote() const { return remote_ != nullptr; }
   [[nodiscard]] const BackendDeclaration& declared() const { return declared_; }
   [[nodiscard]] Simulated* simulation() const { return simulation_; }
   [[nodiscard]] std::vector<std::string> nodes_that_can_lag() const {
@@ -97,6 +105,7 @@ class Runner::Parts {
   OwnsFolder* const folder_ = powers_.folder;
   DiskFaults* const disk_ = folder_ == nullptr ? nullptr : folder_->disk_faults();
   OwnsCluster* const cluster_ = dynamic_cast<OwnsCluster*>(&user_backend_);
+  RunsRemotely* const remote_ = dynamic_cast<RunsRemotely*>(&user_backend_);
   const HasBlindSpots* const blind_ =
       folder_ != nullptr ? folder_ : dynamic_cast<const HasBlindSpots*>(&user_backend_);
   Simulated* const simulation_ = powers_.simulation;
@@ -130,6 +139,7 @@ class Runner::Parts {
   bool has_lost_stretch_ = false;  // so it is made again, call by call
   bool is_described_ = false;      // its history has all the calls that it will have
   RecordedRun recorded_{};
+  RemoteRun remote_run_{};
   Recovery recovery_{};
   GapReasons excuses_{};  // what its ending has spared the store
   std::atomic<Time> allowance_{};

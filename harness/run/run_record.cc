@@ -6,6 +6,7 @@
 
 #include "harness/faults/long_fault_driver.h"
 #include "harness/run/recorded_script.h"
+#include "harness/run/remote_run.h"
 #include "harness/workload/plan/method_knobs.h"
 #include "harness/workload/plan/plan_file.h"
 #include "harness/workload/plan/script_rules.h"
@@ -72,11 +73,16 @@ Plan with_calls(const LastRun& run, Plan plan, bool with_draws) {
 }  // namespace
 
 Plan LastRun::explicit_plan(const Plan& plan) const {
+  if (remote != nullptr) return plan;
   if (on_threads && plan.records_calls) return script_plan(plan);
   return with_calls(*this, plan, threads != nullptr);
 }
 
 Plan LastRun::script_plan(const Plan& plan) const {
+  if (remote != nullptr) {
+    const Attempt<LoadedPlan> listed = parse_plan(remote->script_plan);
+    return listed ? listed->plan : plan;
+  }
   Plan made = with_calls(*this, plan, threads != nullptr || !on_threads);
   if (!plan.script.empty() || recorder == nullptr) return made;
   CallScript script = script_of_run(made, history, history.topics);
@@ -109,6 +115,7 @@ HistoryFile LastRun::history_file(const Plan& plan) const {
   file.history = history;
   if (!plan.records_calls) file.history.calls.clear();
   if (recorder != nullptr) file.other_lines = recorder->hold_lines();
+  if (remote != nullptr) file.other_lines = remote->other_lines;
   return file;
 }
 

@@ -11,6 +11,8 @@
 
 namespace causalcheck {
 
+struct RemoteRun;
+
 /// What a Runner knows of its last run, and the files that it makes of that. The functions are
 /// those of Runner.
 struct LastRun {
@@ -23,6 +25,7 @@ struct LastRun {
   bool on_threads = false;
   bool in_folder = false;
   bool is_simulated = false;
+  const RemoteRun* remote = nullptr;  // if set, only `history` is valid beside it
 
   [[nodiscard]] Plan explicit_plan(const Plan& plan) const;
   [[nodiscard]] Plan script_plan(const Plan& plan) const;

@@ -7,7 +7,8 @@ export type {Contract, Environment, Verbs} from './api';
 export type Fault =
   'delay' | 'drop-request' | 'drop-answer' | 'late-request' | 'refuse' | 'reset' | 'truncate' | 'duplicate' | 'partition' | 'flip'
   | 'offline' | 'pause' | 'crash' | 'power-loss' | 'skew' | 'restart-client' | 'throttle' | 'conflict' | 'stale-list' | 'io-error'
-  | 'corruption' | 'upgrade' | 'disk-loss' | 'membership' | 'shutdown' | 'slow-disk';
+  | 'corruption' | 'upgrade' | 'disk-loss' | 'membership' | 'shutdown' | 'slow-disk'
+  | 'bad-link' | 'bad-clock';
 export type Duration = `${number}${'ms' | 's' | 'm' | 'h'}`;
 export type MakeTable = (environment: Environment) => Soon<Verbs>;
 

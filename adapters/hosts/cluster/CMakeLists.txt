@@ -5,10 +5,19 @@ causalcheck_add_adapter(
     cluster_adapter.cc cluster_adapter.h
     cluster_backend.cc cluster_backend.h
     cluster_file.cc cluster_file.h
-    cluster_network.cc cluster_network.h
+    cluster_guest.cc cluster_guest.h
+    cluster_network.h
     cluster_nodes.cc cluster_nodes.h
     cluster_outages.cc
+    guest_messages.cc guest_messages.h
+    namespace_network.cc namespace_network.h
     plain_path.cc plain_path.h
     run_to_exit.cc run_to_exit.h
-  DEPS    causalcheck::adapter_exec causalcheck::disk causalcheck::servers fmt::fmt nlohmann_json::nlohmann_json
+    same_program_codec.h
+    simulated_cluster.cc simulated_cluster.h
+    simulation_inputs.cc simulation_inputs.h
+    simulator_process.cc simulator_process.h
+    virtual_network.h
+    virtual_outages.cc
+  DEPS    causalcheck::adapter_exec causalcheck::disk causalcheck::servers causalcheck::virtual_time fmt::fmt nlohmann_json::nlohmann_json
   SPEC    "cluster:${PROJECT_SOURCE_DIR}/tests/cluster/toy.json")

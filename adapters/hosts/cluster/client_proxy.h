@@ -6,7 +6,6 @@
 
 #include "adapters/hosts/cluster/cluster_file.h"
 #include "adapters/hosts/cluster/cluster_network.h"
-#include "adapters/support/servers/supervisor.h"
 #include "harness/faults/proxy/tcp_proxy.h"
 
 namespace causalcheck {
@@ -23,11 +22,9 @@ class ClientProxy {
   [[nodiscard]] const std::vector<ProxyLink*>& links() const { return links_; }
 
  private:
-  explicit ClientProxy(std::unique_ptr<Supervisor> inside) : inside_(std::move(inside)) {}
-  [[nodiscard]] int make_socket();
+  explicit ClientProxy(TcpProxy::MakeSocket make_socket) : proxy_(std::move(make_socket)) {}
 
-  const std::unique_ptr<Supervisor> inside_;  // a process with threads cannot enter the namespace
-  TcpProxy proxy_{[this] { return make_socket(); }};
+  TcpProxy proxy_;
   std::vector<ProxyLink*> links_{};
 };
 

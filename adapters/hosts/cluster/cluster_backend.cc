@@ -36,11 +36,12 @@ Result<void> ClusterBackend::start(bool watched) {
   Result<void> done = start_program();
   if (done.has_value()) take_declaration();
   if (done.has_value()) done = await_service();
-  uses_proxy_ = std::ranges::any_of(
-                    nodes_->links_of_clients(),
-                    [](const ProxyLink* link) { return link->effects().requests.bytes > 0; }) ||
-                uses_proxy_;
-  if (done.has_value() && watched && !data_elsewhere_) done = locate_data(earlier_probe);
+  facts_.uses_proxy = std::ranges::any_of(nodes_->links_of_clients(),
+                                          [](const ProxyLink* link) {
+                                            return link->effects().requests.bytes > 0;
+                                          }) ||
+                      facts_.uses_proxy;
+  if (done.has_value() && watched && !facts_.data_elsewhere) done = locate_data(earlier_probe);
   if (done.has_value()) return done;
   program_.reset();
   nodes_.reset();
@@ -77,38 +78,41 @@ Result<std::unique_ptr<ExecBackend>> ClusterBackend::start_adapter() const {
 }
 
 void ClusterBackend::take_declaration() {
-  api_offer_ = program_->api().api_offer();
-  declared_ = program_->declare();
-  declares_scope_ = program_->declares_scope();
-  near_misses_ = program_->near_misses();
-  gaps_ = program_->gaps();
-  why_no_cuts_ = nodes_->why_no_cuts();
+  facts_.api_offer = program_->api().api_offer();
+  facts_.declared = program_->declare();
+  facts_.declares_scope = program_->declares_scope();
+  facts_.near_misses = program_->near_misses();
+  facts_.gaps = program_->gaps();
+  facts_.why_no_cuts = nodes_->why_no_cuts();
   const auto add_limit = [this](const std::string& text) {
-    declared_.limit.append(declared_.limit.empty() ? "" : "; ").append(text);
+    facts_.declared.limit.append(facts_.declared.limit.empty() ? "" : "; ").append(text);
   };
   if (program_->nodes().size() < nodes().size()) {
     add_limit("the adapter's hello lists no nodes, so its final reads may all ask the same one");
   }
-  if (!why_no_cuts_.empty()) add_limit("no partitions, since " + why_no_cuts_);
+  if (!facts_.why_no_cuts.empty()) add_limit("no partitions, since " + facts_.why_no_cuts);
 
-  traits_ = program_->failover_traits();
-  traits_.failover = file_.failover.value_or(traits_.failover);
-  traits_.catch_up = std::max(kShortestCatchUp, 4 * traits_.failover);
-  traits_.kinds = {FaultKind::kCrash, FaultKind::kPause, FaultKind::kShutdown};
+  facts_.traits = program_->failover_traits();
+  facts_.traits.failover = file_.failover.value_or(facts_.traits.failover);
+  facts_.traits.catch_up = std::max(kShortestCatchUp, 4 * facts_.traits.failover);
+  facts_.traits.kinds = {FaultKind::kCrash, FaultKind::kPause, FaultKind::kShutdown};
   const auto uses_data = [](const std::string& line) { return line.find("{data}") != line.npos; };
   if (std::ranges::all_of(file_.start, uses_data)) {
-    why_unwatched_ = nodes_->data(0).why_unwatched();
-    if (why_unwatched_.empty())
-      traits_.kinds = traits_.kinds |
-                      FaultSet{FaultKind::kPowerLoss, FaultKind::kIoError, FaultKind::kSlowDisk};
+    facts_.why_unwatched = nodes_->data(0).why_unwatched();
+    if (facts_.why_unwatched.empty())
+      facts_.traits.kinds =
+          facts_.traits.kinds |
+          FaultSet{FaultKind::kPowerLoss, FaultKind::kIoError, FaultKind::kSlowDisk};
   }
-  if (!file_.upgrade.empty()) traits_.kinds.insert(FaultKind::kUpgrade);
+  if (!file_.upgrade.empty()) facts_.traits.kinds.insert(FaultKind::kUpgrade);
   const bool has_peers = file_.nodes > 1;
-  if (has_peers && !file_.join.empty()) traits_.kinds.insert(FaultKind::kMembership);
-  if (has_peers && file_.survives_disk_loss) traits_.kinds.insert(FaultKind::kDiskLoss);
-  traits_.cuts_links = has_peers && why_no_cuts_.empty();
-  if (traits_.cuts_links) traits_.kinds.insert(FaultKind::kPartition);
-  traits_.stops_all = traits_.in_every_run = true;
+  if (has_peers && !file_.join.empty()) facts_.traits.kinds.insert(FaultKind::kMembership);
+  if (has_peers && file_.survives_disk_loss) facts_.traits.kinds.insert(FaultKind::kDiskLoss);
+  facts_.traits.cuts_links = has_peers && facts_.why_no_cuts.empty();
+  if (facts_.traits.cuts_links) facts_.traits.kinds.insert(FaultKind::kPartition);
+  if (file_.simulate) facts_.traits.kinds.insert(FaultKind::kBadClock);
+  if (file_.simulate && has_peers) facts_.traits.kinds.insert(FaultKind::kBadLink);
+  facts_.traits.stops_all = facts_.traits.in_every_run = true;
 }
 
 Result<void> ClusterBackend::await_service() {
@@ -130,7 +134,7 @@ Result<void> ClusterBackend::await_service() {
 
 // A run of one write, which nobody checks.
 Result<void> ClusterBackend::probe() {
-  const RunInfo run = probe_run(++probes_, kProbeWait, api_offer_);
+  const RunInfo run = probe_run(++probes_, kProbeWait, facts_.api_offer);
   if (const Result<void> ready = program_->reset(run); !ready) {
     return Error(ready.error().code, "reset failed: " + ready.error().text);
   }
@@ -142,16 +146,16 @@ Result<void> ClusterBackend::probe() {
 // `earlier_probe` was written to another cluster, which had other data directories.
 Result<void> ClusterBackend::locate_data(std::uint64_t earlier_probe) {
   if (shows_probe(earlier_probe)) {
-    data_elsewhere_ = "a value outlived the removal of {data}";
+    facts_.data_elsewhere = "a value outlived the removal of {data}";
     return {};
   }
   const Result<bool> changes = probe_changes_data();
   if (changes.has_error()) return changes.error();
-  data_elsewhere_ = *changes ? "" : "a write changed no file in {data}";
+  facts_.data_elsewhere = *changes ? "" : "a write changed no file in {data}";
   if (!*changes) return {};
   // What changed may be a mere log.
   if (const std::optional<std::string> file = file_beside_data()) {
-    data_elsewhere_ = fmt::format("a value went to {}, outside {{data}}", visible(*file));
+    facts_.data_elsewhere = fmt::format("a value went to {}, outside {{data}}", visible(*file));
   }
   return {};
 }
@@ -160,7 +164,7 @@ Result<void> ClusterBackend::locate_data(std::uint64_t earlier_probe) {
 std::optional<std::string> ClusterBackend::file_beside_data() {
   constexpr std::string_view kValue = "causalcheck-locates-data";
   SteadyRuntime clock;
-  const RunInfo run = probe_run(++probes_, kProbeWait, api_offer_);
+  const RunInfo run = probe_run(++probes_, kProbeWait, facts_.api_offer);
   if (run.api_options || program_->reset(run).has_error()) return std::nullopt;
   const Result<std::unique_ptr<Session>> session = program_->open({0, "A"}, clock, nullptr);
   if (session.has_error()) return std::nullopt;
@@ -171,7 +175,7 @@ std::optional<std::string> ClusterBackend::file_beside_data() {
 
 bool ClusterBackend::shows_probe(std::uint64_t number) {
   SteadyRuntime clock;
-  const RunInfo run = probe_run(number, kProbeWait, api_offer_);
+  const RunInfo run = probe_run(number, kProbeWait, facts_.api_offer);
   if (run.api_options || program_->reset(run).has_error()) return false;
   return std::ranges::any_of(nodes(), [&](const std::string& node) {
     const Result<std::vector<Entry>> listed = drain(run.topics.front(), node, clock);
@@ -184,7 +188,7 @@ Result<bool> ClusterBackend::probe_changes_data() {
   const std::vector<FolderImage> before = nodes_->images();
   if (Result<void> served = await_service(); served.has_error()) return served.error();
   SteadyRuntime clock;
-  RetryPauses retries(clock, std::max(kWriteBehindWait, traits_.failover));
+  RetryPauses retries(clock, std::max(kWriteBehindWait, facts_.traits.failover));
   while (std::ranges::equal(nodes_->images(), before, &FolderImage::has_data_of)) {
     if (!retries.pause(kWriteBehindWait / 20)) return false;
   }
@@ -324,7 +328,7 @@ std::optional<std::string> ClusterBackend::blind_spot() const {
   for (std::size_t node = 0; node < file_.nodes; ++node) {
     if (std::optional<std::string> why = nodes_->data(node).blind_spot()) return why;
   }
-  const std::string evidence = data_elsewhere_.value_or("");
+  const std::string evidence = facts_.data_elsewhere.value_or("");
   if (evidence.empty()) return std::nullopt;
   return evidence +
          ", so a power loss there proves nothing; make the server keep all its data in that "
@@ -338,8 +342,8 @@ Time ClusterBackend::reset_limit() const {
 }
 
 Time ClusterBackend::recovery_limit() const {
-  return file_.sets_start_timeout ? std::max(file_.start_timeout, 4 * traits_.failover)
-                                  : traits_.catch_up;
+  return file_.sets_start_timeout ? std::max(file_.start_timeout, 4 * facts_.traits.failover)
+                                  : facts_.traits.catch_up;
 }
 
 Result<std::unique_ptr<Backend>> ClusterBackend::another_adapter() {
@@ -365,12 +369,12 @@ std::vector<ServerLog> ClusterBackend::server_logs() const {
 }
 
 FaultPowers ClusterBackend::fault_powers(FaultPowers own) {
-  if (!traits_.kinds.contains(FaultKind::kPowerLoss)) own.power = nullptr;
-  own.no_partitions = why_no_cuts_;
-  own.no_disk_faults = why_unwatched_;
-  if (!uses_proxy_) own.proxied = nullptr;
-  if (api_offer_.is_null()) own.api = nullptr;
-  if (!why_no_cuts_.empty() || file_.nodes < 2) own.partition = nullptr;
+  if (!facts_.traits.kinds.contains(FaultKind::kPowerLoss)) own.power = nullptr;
+  own.no_partitions = facts_.why_no_cuts;
+  own.no_disk_faults = facts_.why_unwatched;
+  if (!facts_.uses_proxy) own.proxied = nullptr;
+  if (facts_.api_offer.is_null()) own.api = nullptr;
+  if (!facts_.why_no_cuts.empty() || file_.nodes < 2) own.partition = nullptr;
   return own;
 }
 

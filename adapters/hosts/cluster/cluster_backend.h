@@ -20,37 +20,57 @@
 
 namespace causalcheck {
 
+/// What the starts of a cluster and its adapter have shown.
+struct ClusterFacts {
+  Datum api_offer{};
+  BackendDeclaration declared{};
+  bool declares_scope = false;
+  std::map<std::string, std::string> near_misses{};
+  SpeaksExec::Gaps gaps{};
+  FailoverTraits traits{};
+  std::string why_no_cuts{};
+  std::string why_unwatched{};
+  /// Why the data are not in {data}; empty if they are. None before the first watched start.
+  std::optional<std::string> data_elsewhere{};
+  bool uses_proxy = false;  // the adapter's connections go through it
+};
+
 /// The nodes of a cluster file, and the adapter program through which clients reach them.
 ///
 /// The harness calls the nodes n1, n2 and so on. The program knows them by their addresses.
-class ClusterBackend final : public Backend,
-                             public SpeaksExec,
-                             public ReportsCrashes,
-                             public OwnsServers,
-                             public OwnsCluster,
-                             public HasBlindSpots,
-                             public ReadsWholeLogs,
-                             public Crashable,
-                             public PowerLosable,
-                             public Pausable,
-                             public Partitionable,
-                             public FailsOver,
-                             public Proxied,
-                             public OffersApi,
-                             public LendsFaultPowers {
+class ClusterBackend : public Backend,
+                       public SpeaksExec,
+                       public ReportsCrashes,
+                       public OwnsServers,
+                       public OwnsCluster,
+                       public HasBlindSpots,
+                       public ReadsWholeLogs,
+                       public Crashable,
+                       public PowerLosable,
+                       public Pausable,
+                       public Partitionable,
+                       public FailsOver,
+                       public Proxied,
+                       public OffersApi,
+                       public LendsFaultPowers {
  public:
-  explicit ClusterBackend(ClusterFile file) : file_(std::move(file)) {}
+  /// If `file` says `simulate`, this process has to run in the simulator. With the `facts` of
+  /// another backend of that file, the first `reset` can do the `start`.
+  explicit ClusterBackend(ClusterFile file, ClusterFacts facts = {})
+      : file_(std::move(file)), facts_(std::move(facts)) {}
+  [[nodiscard]] const ClusterFile& file() const { return file_; }
+  [[nodiscard]] const ClusterFacts& facts() const { return facts_; }
 
   /// Starts new nodes and the program, and waits until a write succeeds and every node can be read.
   /// Nothing else may be called before it has succeeded once.
   [[nodiscard]] Result<void> start(bool watched = false);
 
-  [[nodiscard]] BackendDeclaration declare() const override { return declared_; }
-  [[nodiscard]] bool declares_scope() const override { return declares_scope_; }
+  [[nodiscard]] BackendDeclaration declare() const override { return facts_.declared; }
+  [[nodiscard]] bool declares_scope() const override { return facts_.declares_scope; }
   [[nodiscard]] std::map<std::string, std::string> near_misses() const override {
-    return near_misses_;
+    return facts_.near_misses;
   }
-  [[nodiscard]] Gaps gaps() const override { return gaps_; }
+  [[nodiscard]] Gaps gaps() const override { return facts_.gaps; }
   /// After a fault it first waits as `start` does. A cluster that has failed is replaced,
   /// and so is one that is not watched when a run first needs that, or that has been upgraded.
   /// Errors: also if a node has exited since the faults of the last run; `failure` then tells.
@@ -62,9 +82,9 @@ class ClusterBackend final : public Backend,
                                                  Runtime& runtime) override;
   [[nodiscard]] std::vector<ListedEntry> take_listed() override { return program_->take_listed(); }
 
-  [[nodiscard]] const Datum& api_offer() const override { return api_offer_; }
+  [[nodiscard]] const Datum& api_offer() const override { return facts_.api_offer; }
   [[nodiscard]] const Datum& api_offer_of_run() const override {
-    return program_->api().api_offer_of_run();
+    return program_ == nullptr ? facts_.api_offer : program_->api().api_offer_of_run();
   }
   [[nodiscard]] Result<std::size_t> make_calls(std::span<ApiCall> calls) override {
     return program_->api().make_calls(calls);
@@ -95,7 +115,7 @@ class ClusterBackend final : public Backend,
   void replace_at_reset() override { is_spent_ = true; }
   void expect_faults(FaultSet kinds, bool is_replay) override;
   [[nodiscard]] bool allows_copies() const override {
-    return file_.parallel && why_no_cuts_.empty();
+    return file_.parallel && facts_.why_no_cuts.empty();
   }
 
   [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override;
@@ -117,7 +137,7 @@ class ClusterBackend final : public Backend,
   [[nodiscard]] std::vector<ProxyLink*> shared_links() override {
     return nodes_->links_of_clients();
   }
-  [[nodiscard]] FailoverTraits failover_traits() const override { return traits_; }
+  [[nodiscard]] FailoverTraits failover_traits() const override { return facts_.traits; }
   [[nodiscard]] Result<std::string> leader() override;
   [[nodiscard]] Result<std::string> leader_within(Time wait) override;
   [[nodiscard]] Result<void> begin_outage(const Outage& outage) override;
@@ -139,6 +159,8 @@ class ClusterBackend final : public Backend,
   [[nodiscard]] Result<void> shut_down(const std::string& node);
   [[nodiscard]] Result<void> restart_in_turn(const Outage& outage);
   [[nodiscard]] Result<void> slow_disks(const Outage& outage, bool are_slow);
+  [[nodiscard]] Result<void> change_links_or_clocks(const Outage& outage, bool begins);
+  void note_in_log(const Outage& outage, bool begins) const;
   [[nodiscard]] Result<void> cut_power(const Outage& outage);
   [[nodiscard]] Result<void> restart(const Outage& outage);
   [[nodiscard]] Result<void> fail_file_calls(const Outage& outage);
@@ -154,22 +176,12 @@ class ClusterBackend final : public Backend,
   [[nodiscard]] std::vector<ClusterNetwork::Link> links_of(const Outage& outage) const;
 
   const ClusterFile file_;
-  Datum api_offer_{};
+  ClusterFacts facts_;
   std::unique_ptr<ClusterNodes> nodes_{};  // both are null after a `start` that failed
   std::unique_ptr<ExecBackend> program_{};
-  BackendDeclaration declared_{};
-  bool declares_scope_ = false;
-  std::map<std::string, std::string> near_misses_{};
-  Gaps gaps_{};
-  FailoverTraits traits_{};
-  std::string why_no_cuts_{};
-  std::string why_unwatched_{};
   FileSystem file_system_ = FileSystem::kJournal;
   std::uint64_t probes_ = 0;
   std::uint64_t served_probe_ = 0;  // the last one that succeeded
-  /// Why the data are not in {data}; empty if they are. None before the first watched start.
-  std::optional<std::string> data_elsewhere_{};
-  bool uses_proxy_ = false;  // the adapter's connections go through it
   bool ignores_sigterm_ = false;
   bool is_spent_ = false;
   bool is_upgraded_ = false;
@@ -179,7 +191,8 @@ class ClusterBackend final : public Backend,
   std::atomic<bool> has_lost_power_{false};  // since the last reset
   std::atomic<bool> disturbed_{false};       // by a fault, since the last reset
   std::atomic<bool> has_had_fault_{false};   // since its start, or that of the replay
-  bool has_seen_clean_exit_ = false;         // of a node of an earlier cluster, after a fault
+  // Of a node of an earlier cluster, after a fault. In the simulator nobody stops one by hand.
+  bool has_seen_clean_exit_ = file_.simulate;
   mutable std::atomic<bool> has_told_failure_{false};  // since the last reset
   mutable std::mutex mutex_{};
   std::optional<StoreFailure> failure_{};  // guarded by `mutex_`

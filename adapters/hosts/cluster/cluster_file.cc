@@ -177,6 +177,7 @@ class ClusterReader {
     member("join", false, [this](const JsonNode& node) { file_.join = command(node, true); });
     member("upgrade", false, [this](const JsonNode& node) { read_upgrade(node); });
     member("parallel", false, [this](const JsonNode& node) { file_.parallel = node.flag(); });
+    member("simulate", false, [this](const JsonNode& node) { file_.simulate = node.flag(); });
     member("survives_disk_loss", false,
            [this](const JsonNode& node) { file_.survives_disk_loss = node.flag(); });
     member("user", false, [this](const JsonNode& node) { file_.user = node.text(); });

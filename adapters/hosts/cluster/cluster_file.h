@@ -41,6 +41,7 @@ struct ClusterFile {
   std::vector<std::string> upgrade{};  // like `start`, or empty
   bool survives_disk_loss = false;
   bool parallel = false;
+  bool simulate = false;
   std::string user{};
   std::vector<ClusterRole> roles{};
 };

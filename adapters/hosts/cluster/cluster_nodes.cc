@@ -13,7 +13,9 @@
 #include <sstream>
 #include <system_error>
 
+#include "adapters/hosts/cluster/namespace_network.h"
 #include "adapters/hosts/cluster/run_to_exit.h"
+#include "adapters/hosts/cluster/virtual_network.h"
 #include "adapters/hosts/exec/crash_text.h"
 #include "adapters/support/servers/process_tree.h"
 #include "adapters/support/servers/programs.h"
@@ -101,7 +103,9 @@ Result<std::unique_ptr<ClusterNodes>> ClusterNodes::start(const ClusterFile& fil
       new ClusterNodes(file, watched, *std::move(folder), *std::move(plain)));
   const std::string& path = nodes->set_.folder.path();
   std::vector<NodePlace>& places = nodes->places_ = places_of(file);
-  Result<std::unique_ptr<ClusterNetwork>> network = ClusterNetwork::make(places.size(), path);
+  Result<std::unique_ptr<ClusterNetwork>> network =
+      file.simulate ? std::unique_ptr<ClusterNetwork>(std::make_unique<VirtualNetwork>())
+                    : NamespaceNetwork::make(places.size(), path);
   if (network.has_error()) return network.error();
   nodes->network_ = *std::move(network);
   for (std::size_t i = 0; i < places.size(); ++i) {
@@ -297,6 +301,7 @@ bool ClusterNodes::shut_down(std::size_t node, Time grace) {
 
 std::optional<std::string> ClusterNodes::starved_node() const {
   constexpr std::chrono::milliseconds kSample{500};
+  if (file_.simulate) return std::nullopt;  // its time stands still meanwhile
   std::vector<WaitsOfThreads> before;
   for (const auto& one : set_.servers) before.push_back(waits_for_processor(one->processes()));
   SteadyRuntime().sleep_until(kSample);

@@ -74,7 +74,7 @@ class ClusterNodes {
   /// others to open its port. Errors: as of `start`.
   [[nodiscard]] Result<void> restart(const std::vector<std::size_t>& nodes);
   /// As in ClusterNetwork.
-  [[nodiscard]] const std::string& why_no_cuts() const { return network_->why_no_cuts(); }
+  [[nodiscard]] std::string why_no_cuts() const { return network_->why_no_cuts(); }
   [[nodiscard]] Result<void> cut(const std::vector<ClusterNetwork::Link>& links) {
     return network_->cut(links);
   }

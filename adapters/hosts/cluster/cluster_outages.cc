@@ -78,6 +78,8 @@ std::string ClusterBackend::last_losses() const {
 
 Result<void> ClusterBackend::begin_outage(const Outage& outage) {
   disturbed_ = has_had_fault_ = true;
+  note_in_log(outage, true);
+  if (kFaultsOfVirtualTime.contains(outage.kind)) return change_links_or_clocks(outage, true);
   if (outage.kind == FaultKind::kPartition) return nodes_->cut(links_of(outage));
   if (outage.kind == FaultKind::kIoError) return fail_file_calls(outage);
   if (outage.kind == FaultKind::kUpgrade) return upgrade_in_turn(outage);
@@ -91,6 +93,8 @@ Result<void> ClusterBackend::begin_outage(const Outage& outage) {
 }
 
 Result<void> ClusterBackend::end_outage(const Outage& outage) {
+  note_in_log(outage, false);
+  if (kFaultsOfVirtualTime.contains(outage.kind)) return change_links_or_clocks(outage, false);
   if (outage.kind == FaultKind::kPartition) return nodes_->heal(links_of(outage));
   if (outage.kind == FaultKind::kIoError) return heal_disks(outage);
   if (outage.kind == FaultKind::kUpgrade) return {};
@@ -139,7 +143,7 @@ Result<void> ClusterBackend::shut_down(const std::string& node) {
   constexpr FaultSet kKilling{FaultKind::kCrash, FaultKind::kPowerLoss, FaultKind::kUpgrade};
   const bool may_kill = !(expected_ & kKilling).empty();
   const Time grace = !may_kill          ? file_.start_timeout
-                     : ignores_sigterm_ ? traits_.failover
+                     : ignores_sigterm_ ? facts_.traits.failover
                                         : kUsualGrace;
   if (nodes_->shut_down(index_of(node), grace) || process_is_interrupted) return {};
   ignores_sigterm_ = true;
@@ -163,7 +167,7 @@ Result<void> ClusterBackend::restart_in_turn(const Outage& outage) {
     Result<void> done = shut_down(node);
     if (done.has_error() || node == outage.nodes.back()) return done;
     if (done = restart(of_one(outage.kind, node)); done.has_error()) return done;
-    SteadyRuntime().sleep_until(traits_.failover / 2);
+    SteadyRuntime().sleep_until(facts_.traits.failover / 2);
   }
   return {};
 }
@@ -172,7 +176,7 @@ Result<void> ClusterBackend::fail_file_calls(const Outage& outage) {
   IoError error = draw_io_error(choices_of(*outage.runtime));
   // A node's reads are not watched, and it may open no file for a long time.
   if (error.first >= IoError::Calls::kNames) error.first = IoError::Calls::kSyncs;
-  error.limit = std::chrono::ceil<std::chrono::milliseconds>(2 * traits_.failover);
+  error.limit = std::chrono::ceil<std::chrono::milliseconds>(2 * facts_.traits.failover);
   for (const std::string& node : outage.nodes) nodes_->data(index_of(node)).fail_calls(error);
   return {};
 }
@@ -241,7 +245,7 @@ Result<void> ClusterBackend::upgrade_in_turn(const Outage& outage) {
 Result<void> ClusterBackend::await_replicas() {
   SteadyRuntime clock;
   RetryPauses retries(clock, recovery_limit());
-  const RunInfo run = probe_run(++probes_, traits_.failover, api_offer_);
+  const RunInfo run = probe_run(++probes_, facts_.traits.failover, facts_.api_offer);
   std::unique_ptr<Backend> adapter;
   const auto is_everywhere = [&]() -> Result<void> {
     if (adapter == nullptr) {
@@ -256,7 +260,7 @@ Result<void> ClusterBackend::await_replicas() {
     for (const std::string& node : addresses()) {
       const Result<std::vector<Entry>> listed = adapter->drain(run.topics.front(), node, clock);
       if (listed.has_error()) return listed.error();
-      if (listed->empty() && !declared_.promises.partial_replicas) {
+      if (listed->empty() && !facts_.declared.promises.partial_replicas) {
         return Error(ErrorCode::kUnavailable, node + " lacks a new write");
       }
     }

@@ -28,11 +28,13 @@ constexpr std::chrono::seconds kReplayTime{5};
 constexpr int kRareReplayTimes = 4;
 
 // A run fails if it shows one of `classes`: on threads, chance decides among those of one cause.
-// `artifact`, unless it is empty or has some, gets a cluster's logs of the first such run.
+// `artifact`, unless it is empty or has some, gets a cluster's logs of the first such run. `bytes`
+// is the recorded history as a file.
 Attempt<FreshReplays> replay_on_new_backend(const CampaignOptions& options, const Plan& plan,
                                             const History* recorded,
                                             const std::set<std::string>& classes,
-                                            const std::string& artifact = {}) {
+                                            const std::string& artifact = {},
+                                            const std::optional<std::string>& bytes = {}) {
   Result<std::unique_ptr<Backend>> backend = options.make_backend();
   if (!backend) return Refusal::because(backend.error().text);
   const bool has_no_past =
@@ -53,7 +55,10 @@ Attempt<FreshReplays> replay_on_new_backend(const CampaignOptions& options, cons
   came.has_no_past = has_no_past;
   came.can_lag = !fresh.runner().nodes_that_can_lag().empty();
   Replays& replays = came.replays;
-  while (replays.tries < times_again(fresh.runner(), plan) && !fresh.runner().abandoned()) {
+  const auto tries = [&] {
+    return came.has_diverged ? kReplaysOnThreads : times_again(fresh.runner(), plan);
+  };
+  while (replays.tries < tries() && !fresh.runner().abandoned()) {
     if (options.stopped()) break;
     const bool is_rare = plan.tries > 0 && replays.fails == 0;
     // A failure is replayed as recorded, and at most twice when it is shrunk.
@@ -62,6 +67,9 @@ Attempt<FreshReplays> replay_on_new_backend(const CampaignOptions& options, cons
     if (replays.tries > 0 && std::chrono::steady_clock::now() - began > limit) break;
     const RunResult run = fresh.again(plan, recorded);
     const bool fails = !run.failure && shows_any(classes, run);
+    if (bytes && fresh.runner().has_seeded_threads() && !options.stopped() &&
+        to_jsonl(fresh.runner().history_file(plan)) != *bytes)
+      came.has_diverged = true;
     if (replays.tries == 0) came.at_once = fails;
     came.by_chance = came.by_chance || (!fails && replays.fails > 0);
     ++replays.tries;
@@ -97,7 +105,8 @@ Attempt<FreshReplays> replay_from_files(const CampaignOptions& options, const st
   as_saved.settings = how.settings;
   // A copy of the maker would start with a copy of its state.
   as_saved.make_backend = [&options] { return options.make_backend(); };
-  return replay_on_new_backend(as_saved, saved->plan, saved->calls(), classes, folder);
+  return replay_on_new_backend(as_saved, saved->plan, saved->calls(), classes, folder,
+                               saved->history);
 }
 
 FreshSeeds run_afresh(const CampaignOptions& options, const SeedRange& seeds, std::string_view kind,

@@ -24,7 +24,12 @@ struct FreshReplays {
   bool can_lag = false;                // a replay could let nodes of this backend lag
   std::vector<SimulatedStep> steps{};  // of a simulation, traced
   bool has_no_past = false;            // each run has a new store, so earlier ones cannot matter
+  bool has_diverged = false;           // its threads are seeded, but it had another history
 };
+
+inline constexpr std::string_view kDivergedNote =
+    "a repeat of this run had another history, so its replay is not exact; see "
+    "docs/reference/virtual-time.md#replay";
 
 /// Runs `plan` again on a backend made anew, on threads several times and with the calls of
 /// `recorded` in their order, if that is not null. `kind` is the fingerprint of what has to break.

@@ -135,6 +135,8 @@ Attempt<void> look_at(const CampaignOptions& options, FoundViolation& found) {
                         found.plan_run ? &*found.plan_run : nullptr, found.replays_as());
   if (!replayed) return replayed.error();
   found.folder_replays = replayed->replays;
+  if (replayed->has_diverged && std::ranges::count(found.notes, kDivergedNote) == 0)
+    found.notes.emplace_back(kDivergedNote);
   // Each further try would start a cluster and wait for an election.
   if (has_long_fault(found.plan) || found.is_error) return {};
   found.command_replays = run_seed(options, found, found.plan_run ? kSeedTries : 1);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "checker/model/table_offer.h"
+#include "harness/run/remote_run.h"
 #include "harness/shrink/replay/classes.h"
 #include "harness/shrink/scripts/variations.h"
 #include "harness/store/backend_powers.h"
@@ -22,6 +23,8 @@ constexpr std::uint32_t kVariationsInFolder = 24;
 constexpr std::uint32_t kVariationsInVirtualTime = 200;
 // A slow store gets only so many once the time is used.
 constexpr std::uint32_t kVariationsLeast = 8;
+// So many seeds miss a failure of one schedule in six once in forty times.
+constexpr std::uint32_t kVariationsOfSeededThreads = 20;
 constexpr std::chrono::seconds kVariationsTime{10};
 
 TableOffer offer_among(const FaultPowers& powers) {
@@ -59,11 +62,17 @@ VariedReplays replay_variations(const Plan& plan, const std::set<std::string>& c
   const FaultPowers powers = powers_of(backend);
   const auto network = offer_among(powers).network;
   VariedReplays replays;
-  if (plan.script.empty() || (!network && powers.folder == nullptr && powers.simulation == nullptr))
+  const bool is_seeded = dynamic_cast<RunsRemotely*>(&backend) != nullptr;
+  if (!is_seeded && (plan.script.empty() ||
+                     (!network && powers.folder == nullptr && powers.simulation == nullptr)))
     return replays;
-  const std::uint32_t rounds =
-      powers.folder != nullptr ? kVariationsInFolder : kVariationsInVirtualTime;
-  const std::uint32_t least = network && network->is_real_time ? 1 : kVariationsLeast;
+  // The first round of other seeds is the plan itself.
+  const std::uint32_t rounds = is_seeded                  ? kVariationsOfSeededThreads + 1
+                               : powers.folder != nullptr ? kVariationsInFolder
+                                                          : kVariationsInVirtualTime;
+  const std::uint32_t least = is_seeded                          ? rounds
+                              : network && network->is_real_time ? 1
+                                                                 : kVariationsLeast;
   const bool has_schedule =
       powers.simulation != nullptr &&
       (!plan.faults.empty() || std::ranges::any_of(plan.script, &ScriptEntry::start));
@@ -75,10 +84,8 @@ VariedReplays replay_variations(const Plan& plan, const std::set<std::string>& c
     Plan varied = network ? varied_on_network(plan, network->nodes, round) : plan;
     if (network && round % 4 == 3) heal_before_settling(varied.script);
     if (powers.folder != nullptr) varied.script = varied_in_folder(plan.script, round);
-    if (has_schedule) {
-      varied.choices.reset();
-      varied.seed ^= round;
-    }
+    if (has_schedule) varied.choices.reset();
+    if (has_schedule || is_seeded) varied.seed ^= round;
     if (!validate(varied) || !tried.insert(plan_hash(varied)).second) continue;
     const RunResult result = run(varied);
     if (result.failure) break;

@@ -31,7 +31,7 @@ struct VariedReplays {
 /// accepts comes last. `take` gets each one that becomes `failing`, while it is the last run.
 ///
 /// A variation without a verdict does not count. There are none unless `backend` has nodes, a
-/// folder or a simulation.
+/// folder, a simulation or seeded threads.
 [[nodiscard]] VariedReplays replay_variations(
     const Plan& plan, const std::set<std::string>& classes, const std::vector<KnownFailure>& known,
     Backend& backend, const std::function<RunResult(const Plan&)>& run,

@@ -30,6 +30,7 @@
 #include "harness/cli/progress.h"
 #include "harness/faults/fault_powers.h"
 #include "harness/search/search_subject.h"
+#include "harness/store/backend_url.h"
 #include "harness/store/speaks_exec.h"
 #include "harness/store/takes_turns.h"
 #include "harness/support/text/words.h"
@@ -255,6 +256,21 @@ ExitCode run_fuzz(const FuzzArguments& a) {
   return exit_code_of(outcome, interrupt.requested());
 }
 
+// The backend's setting goes into plans and commands, so that a replay needs no flag.
+ExitCode run_in_virtual_time(FuzzArguments a) {
+  Result<BackendUrl> url = parse_backend_url(a.backend);
+  if (!url) return refuse(url.error().text);
+  if (url->name != "cluster") {
+    return refuse(
+        "--simulate: it needs a cluster file, as in cluster:etcd.json; for a table that calls "
+        "simulate, see docs/guide/races.md");
+  }
+  if (url->settings.try_emplace("simulate", "yes").first->second != "yes")
+    return refuse("--simulate: the backend has another setting of simulate; leave one of them out");
+  a.backend = to_string(*url);
+  return run_fuzz(a);
+}
+
 }  // namespace
 
 Result<Tested> use_backend(const FuzzArguments& a,
@@ -458,9 +474,14 @@ void add_fuzz(CLI::App& program, Action& action) {
       ->required()
       ->type_name("BACKEND");
   add_fuzz_flags(command, a.get());
+  command->add_flag("--simulate")
+      ->description(
+          "Run the servers of a cluster file in virtual time, so that a failure replays "
+          "exactly; see docs/reference/virtual-time.md");
   command->footer(
       "  causalcheck fuzz 'exec:node adapter.js'            your own store\n"
       "  causalcheck fuzz cluster:nodes.json --time 10m     your own servers\n"
+      "  causalcheck fuzz cluster:nodes.json --simulate     the same in virtual time\n"
       "  causalcheck fuzz memory                            ten seconds, random seeds\n"
       "  causalcheck fuzz sqlite --runs 200 --jobs 2        a real database file\n"
       "  causalcheck fuzz 'fs:/tmp/store?reads=feed' --time 10m --keep-going\n"
@@ -473,6 +494,10 @@ void add_fuzz(CLI::App& program, Action& action) {
       "directory for `causalcheck replay`. Exit code: 0 holds, 1 breaks, 2 unknown; 130 after "
       "Ctrl-C and 143 after SIGTERM, unless a violation was already found.");
   command->callback([&action, a, command] {
+    if (command->count("--simulate") > 0) {
+      action = [a] { return run_in_virtual_time(*a); };
+      return;
+    }
     if (!is_sync_engine(a->backend)) {
       action = [a] { return run_fuzz(*a); };
       return;

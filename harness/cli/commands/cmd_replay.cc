@@ -34,6 +34,7 @@
 #include "harness/report/summary/step_text.h"
 #include "harness/report/summary/workload_notes.h"
 #include "harness/run/inconclusive.h"
+#include "harness/run/remote_run.h"
 #include "harness/run/run.h"
 #include "harness/run/run_again.h"
 #include "harness/shrink/replay/classes.h"
@@ -170,8 +171,13 @@ ExitCode run_replay(const ReplayArguments& a) {
   if (!lost_options->empty()) complain(*lost_options);
   const auto* owner = powers_of(**backend).servers;
   Simulated* const simulation = powers_of(**backend).simulation;
+  const auto* const remote = dynamic_cast<const RunsRemotely*>(backend->get());
   if (simulation != nullptr) {
     simulation->trace();
+  } else if (a.debug && remote != nullptr) {
+    return refuse(
+        "--debug: no debugger can attach in virtual time; replay in real time, with --backend "
+        "'cluster:FILE?simulate=no'");
   } else if (a.debug && dynamic_cast<const SpeaksExec*>(backend->get()) == nullptr) {
     return refuse("--debug applies only to an adapter program");
   } else if (const auto fit = check_limits(*limits, (*backend)->declare().execution); !fit) {
@@ -272,6 +278,8 @@ ExitCode run_replay(const ReplayArguments& a) {
     shown = show(recorded->plan, made.report, worth < Worth::kBreaks);
   }
   tally.problem = pass.problem();
+  if (remote != nullptr && recorded->history && tally.identical < tally.tries)
+    tally.changes = remote->changes_since(a.path);
   if (tally.is_missed() && tally.problem.empty() && a.times == 0 && !a.debug) {
     const auto run = [&](const Plan& one) {
       return interrupt.requested() ? RunResult{.failure = RunFailure{}} : runner.run(one);
@@ -281,6 +289,7 @@ ExitCode run_replay(const ReplayArguments& a) {
     };
     const VariedReplays varied =
         replay_variations(recorded->plan, classes_then, {}, store, run, take);
+    if (remote != nullptr) tally.other_schedules = varied.passed;
     if (varied.failing) {
       tally.problem = varied.finding();
       shown.text.insert(0, "  " + tally.problem + '\n');

@@ -31,5 +31,6 @@ void add_scenario(CLI::App& program, Action& action);
 void add_selftest(CLI::App& program, Action& action);
 void add_serve(CLI::App& program, Action& action);
 void add_test(CLI::App& program, Action& action);
+void add_virtual_time(CLI::App& program, Action& action);
 
 }  // namespace causalcheck::cli

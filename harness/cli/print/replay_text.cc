@@ -73,6 +73,12 @@ std::string replay_to_text(const ReplayTally& t) {
   for (const auto& [name, value] : t.environment)
     text += fmt::format("  with {}={}\n", name, shell_word(value));
   for (const std::string& delay : t.delays) text += "  held back: " + visible(delay) + '\n';
+  if (t.changes && t.changes->empty())
+    text += "  no recorded file or variable differs, so this run does not repeat exactly\n";
+  for (const std::string& change : t.changes.value_or(std::vector<std::string>()))
+    text += "  since the recorded run: " + visible(change) + '\n';
+  if (t.other_schedules > 0)
+    text += "  passed under " + counted(t.other_schedules, "other schedule") + '\n';
   if (t.other_answer) {
     text += "  the first response that differed: " + t.other_answer->sentence() + '\n';
   }
@@ -100,6 +106,8 @@ std::string replay_to_json(nlohmann::ordered_json report, const ReplayTally& tal
         {"call", other->call}, {"then", other->then}, {"now", other->now}};
   }
   if (!tally.delays.empty()) replay["held_back"] = tally.delays;
+  if (tally.changes) replay["changes"] = *tally.changes;
+  if (tally.other_schedules > 0) replay["other_schedules"] = tally.other_schedules;
   if (tally.turns > 0) {
     replay["steps"] = tally.turns;
     replay["out_of_order"] = tally.turns_early;

@@ -35,6 +35,9 @@ struct ReplayTally {
   /// Of the run that is shown, where what was recorded did not break in it.
   std::optional<OtherAnswer> other_answer{};
   std::string problem{};  // as ReplayPass::problem
+  /// Of seeded threads whose history differs: as RunsRemotely::changes_since.
+  std::optional<std::vector<std::string>> changes{};
+  std::uint32_t other_schedules = 0;  // under which they have passed too
 
   /// Something broke in what was recorded, and nothing does any more: that is no proof of anything.
   [[nodiscard]] bool is_missed() const {

@@ -44,7 +44,7 @@ void add_untested_failovers(const CampaignSummary& summary, FaultSet asked,
 
 void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& all) {
   constexpr FaultSet kNotMissed =
-      kFaultsOfS3 | kOptInFaults | kFaultsOnlyOfNetworks | kFaultsOfEveryRun;
+      kFaultsOfS3 | kOptInFaults | kFaultsOnlyOfNetworks | kFaultsOfEveryRun | kFaultsOfVirtualTime;
   FaultSet asked;
   FaultSet unsupported;
   for (std::size_t i = 0; i < kFaultKindCount; ++i) {

@@ -491,6 +491,7 @@ std::optional<ShrinkResult> shrink_script(const RunnerSource& runners, const Fai
   CallScript script = with_all_spans(plan.script);
   symptom.mark(failed.history, failed.report, script);
   trials.begin_with(std::move(script));
+  if (first->runner.has_seeded_threads()) trials.expect_seeded_threads();
   TableOffer offer = offer_in(failed.history);
   offer.takes_bursts = first->api != nullptr && TableOffer(first->api->api_offer()).can_burst();
   if (offer.network && !offer.network->is_real_time && offer.network->unrepeatable.empty()) {

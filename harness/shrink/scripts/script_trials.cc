@@ -30,6 +30,8 @@ constexpr std::uint32_t kBurstRoundsMax = 12;
 constexpr std::uint32_t kSchedulesLeast = 3;
 constexpr std::uint32_t kSchedulesOfARace = 30;
 constexpr std::uint32_t kSchedulesMax = 150;
+// Each seed boots a cluster.
+constexpr std::uint32_t kSeedsMax = 8;
 constexpr std::uint32_t kLateSites = 32;
 // No candidate begins another round after this share of the time.
 constexpr double kShareOfOneCandidate = 0.05;
@@ -112,6 +114,7 @@ std::uint32_t ScriptTrials::rounds_for(const Plan& plan) const {
   const bool races = has_overlaps(script);
   // Three times the expected number misses once in twenty.
   const auto by_rate = static_cast<std::uint32_t>(fails_ == 0 ? 1 : std::ceil(3 * tries_ / fails_));
+  if (is_seeded_) return fails_ == tries_ && !races ? 1 : std::clamp(by_rate, 2U, kSeedsMax);
   if (!on_threads_) {
     const bool draws_faults =
         plan.interrupts_calls || (faults_of(plan.faults) | faults_in(script)) != faults_in(script);
@@ -190,7 +193,19 @@ std::optional<Cause> ScriptTrials::name_cause(const Plan& plan, const History& h
   return cause;
 }
 
-bool ScriptTrials::fails(const Plan& plan, Guide* guide) {
+// The seed of the best run comes first, since a candidate may begin as that run did.
+Plan ScriptTrials::with_next_seed(const Plan& plan) {
+  Plan next = plan;
+  next.seed = 0;
+  const std::uint64_t tried = seeds_tried_[candidate_key(next)]++;
+  next.seed = (best_ ? best_->plan.seed : plan.seed) + tried;
+  return next;
+}
+
+bool ScriptTrials::fails(const Plan& given, Guide* guide) {
+  const std::optional<Plan> seeded =
+      is_seeded_ ? std::optional(with_next_seed(given)) : std::nullopt;
+  const Plan& plan = seeded ? *seeded : given;
   const std::optional<Trial> trial = run_once(plan, guide);
   if (!trial) return false;
   Runner& runner = trial->on.runner;
@@ -200,8 +215,8 @@ bool ScriptTrials::fails(const Plan& plan, Guide* guide) {
     return false;
   last_.plan = runner.explicit_plan(plan);
   // A header has the plan as JSON, so only the result gets one.
-  last_.history =
-      is_of_api(plan.script) ? HistoryFile{.history = runner.history()} : runner.history_file(plan);
+  last_.history = is_of_api(plan.script) && !is_seeded_ ? HistoryFile{.history = runner.history()}
+                                                        : runner.history_file(plan);
   last_.report = run.report;
   return true;
 }
@@ -215,7 +230,7 @@ std::optional<Replays> ScriptTrials::try_on_threads(const Plan& plan, std::uint3
   const bool is_certain =
       best_ && fails_ == tries_ && rounds == 1 && plan.script.size() > kLongList;
   Replays replays;
-  while (replays.fails < (is_certain ? 1 : 2)) {
+  while (replays.fails < (is_certain || is_seeded_ ? 1 : 2)) {
     // What has failed once is worth three times the effort.
     const std::uint32_t effort = replays.fails == 0 ? 1 : 3;
     const double share = is_whole ? kShareOfTheWhole : kShareOfOneCandidate;
@@ -350,8 +365,9 @@ void ScriptTrials::accept(const Plan& base, CallScript script, Replays replays) 
   script_ = std::move(accepted);
   if (&base != &base_) base_ = base;
   best_ = std::move(last_);
-  best_->fails = on_threads_ ? replays.fails : 1;
-  best_->tries = on_threads_ ? replays.tries : 1;
+  if (!on_threads_ || is_seeded_) replays = {1, 1};
+  best_->fails = replays.fails;
+  best_->tries = replays.tries;
   budget_.note_size(script_.size());
   if (script_.size() <= kReadableScript) budget_.note_gain();
   if (!steps_.empty() && 4 * script_.size() <= 3 * steps_.back().script.size())
@@ -359,7 +375,7 @@ void ScriptTrials::accept(const Plan& base, CallScript script, Replays replays) 
 }
 
 void ScriptTrials::measure() {
-  if (!best_ || !on_threads_) return;
+  if (!best_ || !on_threads_ || is_seeded_) return;
   const Clock::time_point until = Clock::now() + kTimeToMeasure;
   const bool races = has_overlaps(script_) || calls_in_bursts(script_) > 0;
   while (best_->fails < (races ? 2 : 1) * kFailuresToMeasure && best_->tries < kRunsToMeasure &&

@@ -36,7 +36,8 @@ using RunnerSource = std::function<std::optional<TrialRunner>()>;
 ///
 /// On threads a candidate is accepted once it has failed twice. How many runs it gets for that
 /// follows from its overlaps and from how often the best one fails. In virtual time a candidate
-/// runs under random schedules, and the first that fails is kept with its choices.
+/// runs under random schedules, and the first that fails is kept with its choices. Threads that a
+/// seed schedules get another seed for each run of a candidate, and the first that fails is kept.
 class ScriptTrials {
  public:
   /// `failing` has a script. `symptom` and `options` outlive this object.
@@ -72,7 +73,7 @@ class ScriptTrials {
   void begin_with(CallScript script) { script_ = std::move(script); }
   [[nodiscard]] const Plan& base() const { return base_; }
   [[nodiscard]] bool has_failed() const { return best_.has_value(); }
-  [[nodiscard]] bool is_steady() const { return fails_ >= kSteadyShare * tries_; }
+  [[nodiscard]] bool is_steady() const { return is_seeded_ || fails_ >= kSteadyShare * tries_; }
   [[nodiscard]] bool is_spent() const;
   [[nodiscard]] const ShrinkBudget& budget() const { return budget_; }
   /// Whether less than `share` of the time is used. That is for races, whose delays take real time.
@@ -87,6 +88,8 @@ class ScriptTrials {
   void expect_lag() { may_lag_ = true; }
   /// The runs are on threads, but each plan always does the same, so that one run decides.
   void expect_repeats() { repeats_ = true; }
+  /// As Runner::has_seeded_threads.
+  void expect_seeded_threads() { is_seeded_ = true; }
   /// No more runs are made once `is_small_enough` accepts the best one. It may be null.
   void stop_at(std::function<bool(const History&)> is_small_enough) {
     is_small_enough_ = std::move(is_small_enough);
@@ -107,6 +110,7 @@ class ScriptTrials {
   std::optional<Trial> run_once(const Plan& plan, Guide* guide);
   /// Runs `plan` once. If it fails, its evidence is in `last_`.
   bool fails(const Plan& plan, Guide* guide = nullptr);
+  [[nodiscard]] Plan with_next_seed(const Plan& plan);
   std::optional<Replays> try_on_threads(const Plan& plan, std::uint32_t rounds);
   bool fails_by_late_fault(const Plan& plan, const ShrinkBudget::Mark& began);
   std::optional<Replays> try_schedules(Plan plan, std::uint32_t rounds);
@@ -135,6 +139,8 @@ class ScriptTrials {
   std::function<bool(const History&)> is_small_enough_{};
   bool may_lag_ = false;
   bool repeats_ = false;
+  bool is_seeded_ = false;
+  std::map<std::size_t, std::uint64_t> seeds_tried_{};  // by a hash of the plan
   bool has_no_runner_ = false;
   bool is_confirming_ = false;
 };

@@ -40,6 +40,8 @@ constexpr std::array<Row, kFaultKindCount> kRows{{
     {"reorder", "a message between nodes arrives after later ones"},
     {"shutdown", "a node is stopped with SIGTERM, and started again"},
     {"slow-disk", "writes and syncs of files are held back, and a crash may come first"},
+    {"bad-link", "the connections between nodes are slow, held or reset"},
+    {"bad-clock", "the clock of a node jumps or drifts; only if named"},
 }};
 
 }  // namespace

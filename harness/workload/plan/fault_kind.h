@@ -44,8 +44,10 @@ enum class FaultKind : std::uint8_t {
   kReorder,
   kShutdown,
   kSlowDisk,
+  kBadLink,
+  kBadClock,
 };
-inline constexpr std::size_t kFaultKindCount = 28;
+inline constexpr std::size_t kFaultKindCount = 30;
 /// A choice of a saved plan names one of the kinds before kLoss, or none.
 inline constexpr std::uint32_t kFaultChoices = static_cast<std::uint32_t>(FaultKind::kLoss) + 1;
 
@@ -97,10 +99,14 @@ inline constexpr FaultSet kFaultsOfFolder{FaultKind::kCrash, FaultKind::kPowerLo
                                           FaultKind::kIoError, FaultKind::kCorruption,
                                           FaultKind::kUpgrade};
 
+/// The kinds that only a cluster in virtual time has.
+inline constexpr FaultSet kFaultsOfVirtualTime{FaultKind::kBadLink, FaultKind::kBadClock};
+
 /// The kinds that a node of a cluster meets only as long faults.
-inline constexpr FaultSet kOnlyLongFaults{FaultKind::kIoError,  FaultKind::kUpgrade,
-                                          FaultKind::kDiskLoss, FaultKind::kMembership,
-                                          FaultKind::kShutdown, FaultKind::kSlowDisk};
+inline constexpr FaultSet kOnlyLongFaults =
+    kFaultsOfVirtualTime | FaultSet{FaultKind::kIoError,  FaultKind::kUpgrade,
+                                    FaultKind::kDiskLoss, FaultKind::kMembership,
+                                    FaultKind::kShutdown, FaultKind::kSlowDisk};
 
 /// Those of them that every run of a cluster has, beside the kinds that take turns.
 inline constexpr FaultSet kFaultsOfEveryRun{FaultKind::kShutdown, FaultKind::kSlowDisk};

@@ -128,11 +128,12 @@ class SequenceMaker {
   }
 
   LongFault& add(FaultKind kind, LongTarget target) {
-    const bool is_of_disk = kind == FaultKind::kIoError || kind == FaultKind::kSlowDisk;
+    constexpr FaultSet kOfOneStep{FaultKind::kUpgrade, FaultKind::kDiskLoss, FaultKind::kMembership,
+                                  FaultKind::kShutdown};
     const bool elects = (target == LongTarget::kLeader || target == LongTarget::kOneWay) &&
                         kind != FaultKind::kSlowDisk;
-    const bool is_one_step = kOnlyLongFaults.contains(kind) && !is_of_disk;
-    const bool is_brief = is_one_step || (kKills.contains(kind) && target >= LongTarget::kAll);
+    const bool is_brief =
+        kOfOneStep.contains(kind) || (kKills.contains(kind) && target >= LongTarget::kAll);
     const std::uint32_t quarters = is_brief ? 1 : draws_.between(elects ? 6 : 2, elects ? 8 : 4);
     return faults_.emplace_back(
         LongFault{.kind = std::string(to_string(kind)),

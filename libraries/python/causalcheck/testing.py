@@ -25,7 +25,7 @@ __all__ = ["MISSING", "Environment", "Fault", "Node", "Rejected", "from_mapping"
 Fault = Literal[
     "delay", "drop-request", "drop-answer", "late-request", "refuse", "reset", "truncate", "duplicate", "partition", "flip",
     "offline", "pause", "crash", "power-loss", "skew", "restart-client", "throttle", "conflict", "stale-list", "io-error",
-    "corruption", "upgrade", "disk-loss", "membership", "shutdown", "slow-disk"
+    "corruption", "upgrade", "disk-loss", "membership", "shutdown", "slow-disk", "bad-link", "bad-clock"
 ]
 _EXIT_SKIPPED = 77
 

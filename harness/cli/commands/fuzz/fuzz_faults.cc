@@ -44,7 +44,7 @@ bool has_one_long_fault(const FuzzArguments& a) {
 FaultSet default_of_cluster(const CampaignOptions& options, const FaultPowers& powers) {
   constexpr FaultSet kOfRequests{FaultKind::kDelay, FaultKind::kReset, FaultKind::kTruncate};
   const bool is_untargeted = options.runs && (options.runs == 1 || options.shards > 1);
-  return powers.failover->failover_traits().kinds |
+  return (powers.failover->failover_traits().kinds - FaultSet{FaultKind::kBadClock}) |
          (powers.proxied == nullptr || is_untargeted ? FaultSet() : kOfRequests);
 }
 

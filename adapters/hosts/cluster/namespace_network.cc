@@ -1,7 +1,8 @@
-#include "adapters/hosts/cluster/cluster_network.h"
+#include "adapters/hosts/cluster/namespace_network.h"
 
 #include <arpa/inet.h>
 #include <fmt/format.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <chrono>
@@ -16,15 +17,16 @@ namespace causalcheck {
 namespace {
 
 constexpr std::chrono::seconds kNetworkWait{20};
+constexpr int kMarkOfProxy = 1;  // sockets with this SO_MARK are not diverted
 constexpr const char* kAllowNamespaces =
     "; allow user namespaces (Ubuntu: sysctl kernel.apparmor_restrict_unprivileged_userns=0; "
     "Docker: --security-opt seccomp=unconfined), or run as root outside a container";
 
 }  // namespace
 
-Result<std::unique_ptr<ClusterNetwork>> ClusterNetwork::make(std::size_t nodes,
-                                                             std::string folder) {
-  std::unique_ptr<ClusterNetwork> network(new ClusterNetwork(std::move(folder)));
+Result<std::unique_ptr<ClusterNetwork>> NamespaceNetwork::make(std::size_t nodes,
+                                                               std::string folder) {
+  std::unique_ptr<NamespaceNetwork> network(new NamespaceNetwork(std::move(folder)));
   const Result<std::filesystem::path> ip = find_program("ip", "iproute2");
   std::string why = ip.has_error() ? ip.error().text : "";
   for (const char* name : {"unshare", "nsenter"}) {
@@ -33,9 +35,10 @@ Result<std::unique_ptr<ClusterNetwork>> ClusterNetwork::make(std::size_t nodes,
   if (why.empty()) {
     network->ip_program_ = ip->string();
     // Root does without a user namespace if it can, so that start commands may change the user.
-    if (::geteuid() == 0 && network->build(nodes, false).has_value()) return network;
+    if (::geteuid() == 0 && network->build(nodes, false).has_value())
+      return std::unique_ptr<ClusterNetwork>(std::move(network));
     const Result<void> built = network->build(nodes, true);
-    if (built.has_value()) return network;
+    if (built.has_value()) return std::unique_ptr<ClusterNetwork>(std::move(network));
     why = built.error().text + kAllowNamespaces;
   }
   network->spaces_.clear();
@@ -43,10 +46,10 @@ Result<std::unique_ptr<ClusterNetwork>> ClusterNetwork::make(std::size_t nodes,
   Result<Port> claim = free_port();
   if (claim.has_error()) return claim.error();
   network->claim_ = *std::move(claim);
-  return network;
+  return std::unique_ptr<ClusterNetwork>(std::move(network));
 }
 
-Result<void> ClusterNetwork::build(std::size_t nodes, bool with_user_namespace) {
+Result<void> NamespaceNetwork::build(std::size_t nodes, bool with_user_namespace) {
   spaces_.clear();
   in_user_namespace_ = with_user_namespace;
   std::vector<std::string> first{"unshare", "--net"};
@@ -85,7 +88,7 @@ Result<void> ClusterNetwork::build(std::size_t nodes, bool with_user_namespace) 
 }
 
 // `words` make a namespace and run what follows them in it.
-Result<void> ClusterNetwork::add_namespace(std::vector<std::string> words) {
+Result<void> NamespaceNetwork::add_namespace(std::vector<std::string> words) {
   const std::string name = fmt::format("namespace-{}-{}", spaces_.size(), in_user_namespace_);
   const std::string pid_file = fmt::format("{}/{}.pid", folder_, name);
   words.insert(words.end(), {"/bin/sh", "-c", R"(echo $$ >"$0"; exec sleep 2147483647)", pid_file});
@@ -103,14 +106,14 @@ Result<void> ClusterNetwork::add_namespace(std::vector<std::string> words) {
   return {};
 }
 
-std::vector<std::string> ClusterNetwork::enter(const Namespace& space) const {
+std::vector<std::string> NamespaceNetwork::enter(const Namespace& space) const {
   std::vector<std::string> words{"nsenter", "--target", space.pid, "--net"};
   if (in_user_namespace_) words.insert(words.end(), {"--user", "--preserve-credentials"});
   return words;
 }
 
-std::vector<std::string> ClusterNetwork::shell(std::optional<std::size_t> node,
-                                               const std::string& line) const {
+std::vector<std::string> NamespaceNetwork::shell(std::optional<std::size_t> node,
+                                                 const std::string& line) const {
   std::vector<std::string> words;
   if (!spaces_.empty()) words = enter(spaces_[node ? *node + 1 : 0]);
   // In the user namespace we are user 0, as whom many servers refuse to run.
@@ -122,7 +125,7 @@ std::vector<std::string> ClusterNetwork::shell(std::optional<std::size_t> node,
   return words;
 }
 
-Result<void> ClusterNetwork::configure(const Namespace& space, const std::string& line) {
+Result<void> NamespaceNetwork::configure(const Namespace& space, const std::string& line) {
   std::vector<std::string> words = enter(space);
   words.insert(words.end(), {"/bin/sh", "-c", line});
   const std::lock_guard lock(mutex_);
@@ -131,11 +134,11 @@ Result<void> ClusterNetwork::configure(const Namespace& space, const std::string
   return Error(ErrorCode::kUnavailable, "setting up the network " + ran.error().text);
 }
 
-std::string ClusterNetwork::ip_batch(const std::string& commands) const {
+std::string NamespaceNetwork::ip_batch(const std::string& commands) const {
   return fmt::format("printf %s {} | {} -batch -", shell_word(commands), shell_word(ip_program_));
 }
 
-Result<void> ClusterNetwork::rules(const char* verb, const std::vector<Link>& links) {
+Result<void> NamespaceNetwork::rules(const char* verb, const std::vector<Link>& links) {
   if (spaces_.empty()) return Error(ErrorCode::kRejected, why_no_cuts_);
   std::string commands;
   for (const auto& [from, to] : links) {
@@ -144,14 +147,29 @@ Result<void> ClusterNetwork::rules(const char* verb, const std::vector<Link>& li
   return configure(spaces_.front(), ip_batch(commands));
 }
 
-std::vector<std::string> ClusterNetwork::namespaces_of_clients() const {
-  const std::string folder = "/proc/" + spaces_.front().pid + "/ns/";
-  if (!in_user_namespace_) return {folder + "net"};
-  return {folder + "user", folder + "net"};
+Result<TcpProxy::MakeSocket> NamespaceNetwork::sockets_of_proxy() {
+  if (spaces_.empty()) return Error(ErrorCode::kUnavailable, why_no_cuts_);
+  Result<std::unique_ptr<Supervisor>> inside = Supervisor::start();
+  if (inside.has_error()) return inside.error();
+  inside_ = *std::move(inside);
+  const std::string command = "enter /proc/" + spaces_.front().pid + "/ns/";
+  Result<std::string> entered = in_user_namespace_ ? inside_->ask(command + "user") : std::string();
+  if (entered.has_value()) entered = inside_->ask(command + "net");
+  if (entered.has_error()) return entered.error();
+  return TcpProxy::MakeSocket([this] {
+    const Result<int> made = inside_->make_socket();
+    if (made.has_error()) return -1;
+    const int on = 1;
+    if (::setsockopt(*made, SOL_IP, IP_TRANSPARENT, &on, sizeof on) == 0 &&
+        ::setsockopt(*made, SOL_SOCKET, SO_MARK, &kMarkOfProxy, sizeof kMarkOfProxy) == 0)
+      return *made;
+    ::close(*made);
+    return -1;
+  });
 }
 
 // An `ip` or a kernel that cannot route by port refuses the first rule that would divert anything.
-Result<void> ClusterNetwork::divert(const std::vector<Endpoint>& ports) {
+Result<void> NamespaceNetwork::divert(const std::vector<Endpoint>& ports) {
   std::string commands = fmt::format(
       "addr add 10.77.0.1/32 dev lo\nroute add local 10.77.0.0/16 dev lo src 10.77.0.1 table 100\n"
       "rule add pref 30000 fwmark {} lookup main\n",
@@ -163,14 +181,14 @@ Result<void> ClusterNetwork::divert(const std::vector<Endpoint>& ports) {
   return configure(spaces_.front(), ip_batch(commands));
 }
 
-std::string ClusterNetwork::ip(std::size_t node) const {
+std::string NamespaceNetwork::ip(std::size_t node) const {
   constexpr int kByte = 256;
   if (!claim_) return fmt::format("10.77.{}.2", node + 1);
   return fmt::format("127.{}.{}.{}", claim_->number() / kByte, claim_->number() % kByte, node + 1);
 }
 
 // The kernel's table of sockets can be read from outside the namespace.
-ClusterNetwork::Listening ClusterNetwork::listening(std::size_t node, std::uint16_t port) const {
+ClusterNetwork::Listening NamespaceNetwork::listening(std::size_t node, std::uint16_t port) const {
   const std::string own = fmt::format("{:08X}", ::inet_addr(ip(node).c_str()));
   const std::string wanted = fmt::format(":{:04X}", port);
   Listening found = Listening::kNo;

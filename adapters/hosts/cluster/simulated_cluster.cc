@@ -1,0 +1,172 @@
+#include "adapters/hosts/cluster/simulated_cluster.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <filesystem>
+#include <map>
+#include <mutex>
+
+#include "adapters/hosts/cluster/simulation_inputs.h"
+#include "adapters/hosts/virtual_time/kept_inputs.h"
+#include "adapters/hosts/virtual_time/requests.h"
+#include "harness/run/inconclusive.h"
+#include "harness/run/interrupted.h"
+#include "harness/support/files/files.h"
+#include "harness/support/text/shell_word.h"
+#include "harness/workload/plan/plan_file.h"
+
+namespace causalcheck {
+namespace {
+
+constexpr const char* kInputsName = "simulation";
+
+std::string real_time_advice(const ClusterFile& file, const std::string& path) {
+  return "in real time it runs with: causalcheck fuzz " +
+         shell_word("cluster:" + path + (file.simulate ? "?simulate=no" : ""));
+}
+
+std::string why_not_simulated(const virtual_time::SimulatorOutcome& outcome,
+                              const std::string& advice) {
+  // They come from the first steps, which fail only where the machine forbids them.
+  const char* const remedy =
+      outcome.stops == 0 && outcome.why_stopped.starts_with("cannot ")
+          ? "; it needs user namespaces and ptrace (docs/reference/virtual-time.md)"
+          : "";
+  return fmt::format("the cluster cannot run in virtual time: {}{}; {}", outcome.why_stopped,
+                     remedy, advice);
+}
+
+/// Empty if the programs have met nothing but Linux.
+std::string deviations_text(const virtual_time::SimulatorOutcome& outcome,
+                            const std::string& advice) {
+  if (outcome.deviations.empty()) return {};
+  return fmt::format("that may be the fault of virtual time: {}; {}",
+                     fmt::join(outcome.deviations, "; "), advice);
+}
+
+/// The folder is resolved, so that it does not matter from where the user has named it.
+SimulatedRequest simulate_cluster(const ClusterFile& file, const std::string& path,
+                                  GuestRequest request, std::uint64_t seed,
+                                  const std::function<bool()>& goes_on) {
+  namespace fs = std::filesystem;
+  std::error_code gone;
+  const fs::path folder = fs::canonical(file.folder, gone);
+  request.path = folder / fs::path(path).filename();
+  std::set<std::string> kept{folder, fs::canonical(request.path, gone)};
+  virtual_time::add_paths_in(file.text, kept);
+  return simulate_request(request, seed, std::move(kept), goes_on);
+}
+
+}  // namespace
+
+// A campaign makes a backend for each job, for shrinking and for each confirmation.
+Result<std::unique_ptr<Backend>> SimulatedCluster::make(const ClusterFile& file,
+                                                        const std::string& path) {
+  using Key = std::tuple<std::string, std::string, std::map<std::string, std::string>>;
+  static std::mutex mutex;
+  static std::map<Key, ClusterFacts> known;
+  const std::lock_guard lock(mutex);
+  const Key key(file.folder, file.text, virtual_time::kept_variables());
+  if (!known.contains(key)) {
+    SimulatedRequest done =
+        simulate_cluster(file, path, {}, 0, [] { return !process_is_interrupted; });
+    const std::string advice = real_time_advice(file, path);
+    if (!done.reply) return Error(ErrorCode::kUnavailable, why_not_simulated(done.outcome, advice));
+    if (!done.reply->error.empty()) {
+      const std::string doubt = deviations_text(done.outcome, advice);
+      return Error(ErrorCode::kUnavailable,
+                   fmt::format("{}\n{}", done.reply->error,
+                               doubt.empty() ? "that was in virtual time; " + advice : doubt));
+    }
+    known[key] = std::move(done.reply->facts);
+  }
+  return std::unique_ptr<Backend>(new SimulatedCluster(file, path, known[key]));
+}
+
+RemoteRun SimulatedCluster::run(const Plan& plan, const RunnerOptions& options,
+                                const std::function<void()>& note_progress) {
+  const auto goes_on = [&] {
+    note_progress();
+    return !process_is_interrupted && (options.stop == nullptr || !*options.stop);
+  };
+  SimulatedRequest done = simulate_cluster(file(), path_,
+                                           {{},
+                                            facts(),
+                                            plan_to_json(plan),
+                                            options.settings,
+                                            options.grounding,
+                                            options.times,
+                                            options.limits,
+                                            options.asked},
+                                           plan.seed, goes_on);
+  outcome_ = std::move(done.outcome);
+  logs_.clear();
+  RemoteRun run;
+  const std::string advice = real_time_advice(file(), path_);
+  if (!done.reply && !goes_on()) {
+    cut_off_by("interrupted before the nodes had had time to recover", run.result.report);
+  } else if (!done.reply) {
+    run.result.failure = {RunFailure::Kind::kOverdue, why_not_simulated(outcome_, advice)};
+  } else if (!done.reply->error.empty()) {
+    run.result.failure = {RunFailure::Kind::kInternal, done.reply->error};
+  } else {
+    run = std::move(done.reply->run);
+    logs_ = std::move(done.reply->logs);
+    run.other_lines = {fmt::format(R"({{"note":"virtual-time","digest":"{:016x}","ms":{}}})",
+                                   outcome_.digest, outcome_.nanoseconds / 1'000'000)};
+  }
+  // No wrong result can come of a refused call or a slow thread, but an exit or a timeout can.
+  if (const std::string doubt = deviations_text(outcome_, advice); !doubt.empty())
+    excuse_store(doubt, run.history, run.result);
+  return run;
+}
+
+std::string SimulatedCluster::merged_log() const {
+  const std::vector<NodePlace> places = places_of(file());
+  std::string text;
+  for (const virtual_time::LogLine& line : outcome_.log) {
+    const auto node = static_cast<std::size_t>(line.host - 1);
+    const std::string name = line.host == virtual_time::kHarnessHost ? "FAULT"
+                             : node < places.size()                  ? places[node].name
+                                                                     : "client";
+    text += fmt::format("{:11.6f} {:<6} {}\n", static_cast<double>(line.nanoseconds) / 1e9, name,
+                        line.text);
+  }
+  return text;
+}
+
+std::vector<ServerLog> SimulatedCluster::server_logs() const {
+  std::vector<ServerLog> logs;
+  for (const GuestReply::Log& log : logs_)
+    logs.push_back({log.name, log.start_command, {}, log.text, log.is_of_adapter});
+  if (logs.empty()) return logs;
+  logs.push_back(
+      {"merged", "all logs and long faults, with seconds of virtual time", {}, merged_log()});
+  logs.push_back({kInputsName,
+                  "hashes of what the run depends on",
+                  {},
+                  inputs_to_text(simulation_inputs(outcome_.files))});
+  return logs;
+}
+
+// A shrunk run that was not confirmed has no logs of its own.
+std::optional<std::vector<std::string>> SimulatedCluster::changes_since(
+    const std::string& folder) const {
+  namespace fs = std::filesystem;
+  std::error_code missing;
+  const fs::path run =
+      fs::is_directory(folder, missing) ? fs::path(folder) : fs::path(folder).parent_path();
+  for (const fs::path& place : {run, run / ".."}) {
+    if (const auto saved = read_file(place / "servers" / (std::string(kInputsName) + ".log")))
+      return changes_between(inputs_in(*saved), simulation_inputs(outcome_.files));
+  }
+  return std::nullopt;
+}
+
+Result<void> SimulatedCluster::reset(const RunInfo& /*run*/) {
+  return Error(ErrorCode::kRejected,
+               "only fuzz and replay work in virtual time; add ?simulate=no to the backend");
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,177 @@
+// What programs are told of the machine, by calls and by the files of /proc and /sys.
+#include "adapters/hosts/virtual_time/calls/machine_calls.h"
+
+#include <fmt/format.h>
+#include <fnmatch.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <sys/sysinfo.h>
+#include <sys/times.h>
+
+#include <algorithm>
+#include <array>
+#include <sstream>
+
+#include "adapters/hosts/virtual_time/calls/waiting.h"
+#include "adapters/hosts/virtual_time/errors.h"
+
+namespace causalcheck::virtual_time {
+namespace {
+
+constexpr std::uint64_t kMemoryBytes = 8ULL << 30U;
+constexpr std::uint64_t kResidentPages = 4096;  // of any process
+constexpr Nanos kClockTick = 10 * kMillisecond;
+
+Next on_getrandom(Simulation& /*simulation*/, Thread& thread) {
+  constexpr Word kRandomBytesMax = (32U << 20U) - 1;  // as in Linux
+  const std::string bytes =
+      thread.host().entropy.bytes(std::min(thread.argument(1), kRandomBytesMax));
+  thread.write(thread.argument(0), bytes.data(), bytes.size());
+  return answer(thread, std::ssize(bytes));
+}
+
+Next on_sched_getaffinity(Simulation& simulation, Thread& thread) {
+  if (thread.argument(1) < sizeof(Word)) throw CallError{EINVAL};
+  thread.put(thread.argument(2), (Word{1} << simulation.tuning.processors) - 1);
+  return answer(thread, sizeof(Word));
+}
+
+Next on_sched_setaffinity(Simulation& /*simulation*/, Thread& thread) { return answer(thread, 0); }
+
+Next on_getcpu(Simulation& /*simulation*/, Thread& thread) {
+  thread.put(thread.argument(0), 0);
+  thread.put(thread.argument(1), 0);
+  return answer(thread, 0);
+}
+
+Next on_getrusage(Simulation& simulation, Thread& thread) {
+  const Nanos used = simulation.read_clock(thread, ClockKind::kProcessor);
+  rusage usage{};
+  usage.ru_utime = {used / kSecond, used % kSecond / kMicrosecond};
+  thread.put(thread.argument(1), usage);
+  return answer(thread, 0);
+}
+
+Next on_times(Simulation& simulation, Thread& thread) {
+  thread.put(thread.argument(0),
+             tms{simulation.read_clock(thread, ClockKind::kProcessor) / kClockTick, 0, 0, 0});
+  return answer(thread, simulation.read_clock(thread, ClockKind::kMonotonic) / kClockTick);
+}
+
+Next on_sysinfo(Simulation& simulation, Thread& thread) {
+  struct sysinfo info {};
+  info.uptime = simulation.read_clock(thread, ClockKind::kMonotonic) / kSecond;
+  info.totalram = kMemoryBytes;
+  info.freeram = kMemoryBytes / 2;
+  info.mem_unit = 1;
+  thread.put(thread.argument(0), info);
+  return answer(thread, 0);
+}
+
+bool matches(const std::string& path, std::initializer_list<const char*> patterns) {
+  return std::ranges::any_of(
+      patterns, [&path](const char* pattern) { return ::fnmatch(pattern, path.c_str(), 0) == 0; });
+}
+
+/// The real file, which is that of the thread if `path` says "self".
+std::string real_content(const Thread& thread, const std::string& path) {
+  for (const std::string_view own : {"/proc/self/", "/proc/thread-self/"}) {
+    if (path.starts_with(own)) return proc_text(thread.proc_path(path.substr(own.size())));
+  }
+  return proc_text(path);
+}
+
+/// A process's "stat", without what it has used.
+std::string stat_of_process(const std::string& real) {
+  constexpr int kFields = 52;
+  constexpr int kResident = 24;
+  // Its relatives, its number of threads, and the addresses of its code and stack.
+  constexpr std::array kKept{4, 5, 6, 20, 26, 27, 28};
+  std::string text = real.substr(0, real.rfind(')') + 1);
+  text += StatFields::at(real, StatFields::kState) == "Z" ? " Z" : " S";
+  for (int field = StatFields::kState + 1; field <= kFields; ++field) {
+    text += ' ';
+    text += std::ranges::count(kKept, field) > 0
+                ? StatFields::at(real, field)
+                : std::to_string(field == kResident ? kResidentPages : 0);
+  }
+  return text + '\n';
+}
+
+std::string status_of_process(const std::string& real) {
+  std::string text;
+  std::istringstream lines(real);
+  for (std::string line; std::getline(lines, line);) {
+    if (matches(line, {"Name:*", "Umask:*", "Tgid:*", "Pid:*", "PPid:*", "[UG]id:*", "Threads:*",
+                       "Cap*"}))
+      text += line + '\n';
+  }
+  return text + fmt::format("VmSize:\t{0} kB\nVmRSS:\t{0} kB\n", 4 * kResidentPages);
+}
+
+std::string uuid_of(Random random) {
+  const std::string hex = fmt::format("{:016x}", random.next());
+  return fmt::format("{0:.8}-{0:.4}-4{0:.3}-8{0:.3}-{1:.12}\n", hex,
+                     fmt::format("{:016x}", random.next()));
+}
+
+}  // namespace
+
+bool shows_machine(const std::string& path) {
+  return matches(path, {"/proc/*", "/sys/*"}) &&
+         !matches(path,
+                  {"/proc/*/maps", "/proc/*/exe", "/proc/*/fd", "/proc/*/fd/*", "/proc/*/task",
+                   "/proc/*/cmdline", "/proc/*/comm", "/proc/*/environ", "/proc/*/auxv",
+                   "/proc/*/limits", "/proc/*/oom_score_adj", "/proc/*/coredump_filter",
+                   "/proc/version", "/proc/sys/kernel/os*", "/proc/sys/net/*", "/proc/sys/vm/*"});
+}
+
+std::optional<std::string> canned_file(Simulation& simulation, Thread& thread,
+                                       const std::string& path) {
+  const std::int64_t processors = simulation.tuning.processors;
+  const auto for_each_processor = [processors](const char* format) {
+    std::string text;
+    for (std::int64_t i = 0; i < processors; ++i) text += fmt::format(fmt::runtime(format), i);
+    return text;
+  };
+  if (matches(path, {"/sys/devices/system/cpu/online", "/sys/devices/system/cpu/p[or]*s*"}))
+    return fmt::format("0-{}\n", processors - 1);
+  if (path == "/proc/cpuinfo")
+    return for_each_processor("processor\t: {0}\nphysical id\t: 0\ncore id\t\t: {0}\n\n");
+  if (path == "/proc/stat") {
+    return "cpu  0 0 0 0 0 0 0 0 0 0\n" + for_each_processor("cpu{} 0 0 0 0 0 0 0 0 0 0\n") +
+           fmt::format("btime {}\n", (kFirstWallTime - kFirstUptime) / kSecond);
+  }
+  if (path == "/proc/meminfo") {
+    return fmt::format(
+        "MemTotal: {0} kB\nMemFree: {1} kB\nMemAvailable: {1} kB\nHugepagesize: 2048 kB\n",
+        kMemoryBytes >> 10U, kMemoryBytes >> 11U);
+  }
+  if (path == "/proc/loadavg") return "0.00 0.00 0.00 1/1 1\n";
+  if (path == "/proc/uptime")
+    return fmt::format("{}.00 0.00\n",
+                       simulation.read_clock(thread, ClockKind::kMonotonic) / kSecond);
+  if (path == "/proc/sys/kernel/random/boot_id") return uuid_of(Random(0, thread.host().number));
+  if (path == "/proc/sys/kernel/random/uuid")
+    return uuid_of(Random(thread.host().entropy.next(), 0));
+  if (matches(path, {"/proc/mounts", "/proc/*/mounts"})) return "tmpfs / tmpfs rw 0 0\n";
+  if (matches(path, {"/proc/*/mountinfo"})) return "1 1 0:1 / / rw - tmpfs tmpfs rw\n";
+  if (!matches(path, {"/proc/*/stat", "/proc/*/statm", "/proc/*/status"})) return std::nullopt;
+  const std::string real = real_content(thread, path);
+  if (real.empty()) return std::nullopt;
+  if (path.ends_with("statm")) return fmt::format("{0} {0} 0 0 0 0 0\n", kResidentPages);
+  return path.ends_with("stat") ? stat_of_process(real) : status_of_process(real);
+}
+
+TrappedCalls machine_calls() {
+  using enum TrappedCall::Cost;
+  return {{SYS_getrandom, on_getrandom, kFree},
+          {SYS_sched_getaffinity, on_sched_getaffinity, kFree},
+          {SYS_sched_setaffinity, on_sched_setaffinity, kFree},
+          {SYS_getcpu, on_getcpu, kFree},
+          {SYS_getrusage, on_getrusage},
+          {SYS_times, on_times},
+          {SYS_sysinfo, on_sysinfo, kFree}};
+}
+
+}  // namespace causalcheck::virtual_time

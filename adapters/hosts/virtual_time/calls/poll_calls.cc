@@ -1,0 +1,144 @@
+// poll, select and epoll. We poll copies of the descriptors. Once the real call would return at
+// once, it runs, and the kernel fills in its result.
+#include <poll.h>
+#include <sys/syscall.h>
+
+#include <algorithm>
+#include <array>
+
+#include "adapters/hosts/virtual_time/calls/waiting.h"
+#include "adapters/hosts/virtual_time/signals.h"
+
+namespace causalcheck::virtual_time {
+namespace {
+
+constexpr Word kPolledFilesMax = 1U << 20U;  // the kernel refuses more
+
+std::optional<Nanos> milliseconds_in(int timeout) {
+  return timeout < 0 ? std::nullopt : std::optional(timeout * kMillisecond);
+}
+
+/// Adds `file` to what the thread waits for. True if it is ready, or not open.
+bool await_polled(Thread& thread, int file, short events) {
+  FileDescriptor copy = thread.process->copy_of(file);
+  if (!copy.is_open() || is_ready(copy.get(), events) || has_signal_to_read(thread, copy.get()))
+    return true;
+  thread.awaited.push_back({std::move(copy), events});
+  return false;
+}
+
+/// For a call that has found nothing ready. `mask` is the address of the signals that it blocks,
+/// or 0. None if its time is over.
+std::optional<Next> await_readiness(Simulation& simulation, Thread& thread,
+                                    std::optional<Nanos> timeout, Word mask) {
+  constexpr int kFreeLooks = 4;  // a program may look a few times before it waits
+  if (timeout == 0) {
+    thread.unpark();
+    if (thread.call->has_slept) return Next::kResume;
+    if (thread.idle_rounds >= kFreeLooks) return back_off(simulation, thread);
+    ++thread.idle_rounds;
+    return Next::kResume;
+  }
+  thread.idle_rounds = 0;
+  wait_at_most(simulation, thread, timeout);
+  if (thread.may_have_signals &&
+      is_interrupted(thread, mask == 0 ? std::nullopt : std::optional(thread.get<SignalSet>(mask))))
+    return Next::kResume;
+  return is_due(simulation, thread) ? std::nullopt : std::optional(Next::kPark);
+}
+
+Next run_ready_call(Thread& thread) {
+  thread.idle_rounds = 0;
+  return Next::kResume;
+}
+
+Next on_epoll_wait(Simulation& simulation, Thread& thread) {
+  // It may watch a signalfd. Our poll would even take that off its list of ready files.
+  if (const SignalSet wanted = thread.process->signals_of_files;
+      wanted != 0 && (wanted & pending_signals(thread)) != 0) {
+    if (const std::int64_t count = thread.run(SYS_epoll_wait, {{3, 0}}); count != 0)
+      return answer(thread, count);
+  }
+  if (await_polled(thread, thread.int_argument(0), POLLIN)) return run_ready_call(thread);
+  const Word mask = thread.number() == SYS_epoll_pwait ? thread.argument(4) : 0;
+  const auto next =
+      await_readiness(simulation, thread, milliseconds_in(thread.int_argument(3)), mask);
+  return next ? *next : answer(thread, 0);
+}
+
+Next on_poll(Simulation& simulation, Thread& thread) {
+  const bool has_mask = thread.number() == SYS_ppoll;
+  const std::optional<Nanos> timeout =
+      has_mask ? timespec_at(thread, thread.argument(2)) : milliseconds_in(thread.int_argument(2));
+  const auto count = static_cast<std::uint32_t>(thread.argument(1));
+  if (count > kPolledFilesMax) return Next::kResume;
+  std::vector<pollfd> files(count);
+  thread.read(thread.argument(0), files.data(), count * sizeof(pollfd));
+  for (pollfd& file : files) {
+    if (file.fd >= 0 && await_polled(thread, file.fd, file.events)) return run_ready_call(thread);
+    file.revents = 0;
+  }
+  if (const auto next =
+          await_readiness(simulation, thread, timeout, has_mask ? thread.argument(3) : 0))
+    return *next;
+  thread.write(thread.argument(0), files.data(), count * sizeof(pollfd));
+  return answer(thread, 0);
+}
+
+// The third set is left out: only TCP's urgent data would show there.
+bool await_selected(Thread& thread, std::size_t count) {
+  constexpr std::size_t kBits = 8;
+  for (const auto& [position, events] : {std::pair<int, short>(1, POLLIN), {2, POLLOUT}}) {
+    std::vector<std::uint8_t> set((count + kBits - 1) / kBits);
+    if (thread.argument(position) != 0)
+      thread.read(thread.argument(position), set.data(), set.size());
+    for (std::size_t file = 0; file < count; ++file) {
+      if ((set[file / kBits] >> file % kBits & 1) != 0 &&
+          await_polled(thread, static_cast<int>(file), events))
+        return true;
+    }
+  }
+  return false;
+}
+
+Next on_select(Simulation& simulation, Thread& thread) {
+  const bool has_mask = thread.number() == SYS_pselect6;
+  const Word time = thread.argument(4);
+  const std::optional<Nanos> timeout =
+      has_mask ? timespec_at(thread, time) : timeval_at(thread, time);
+  const auto count = static_cast<std::uint32_t>(thread.argument(0));
+  if (count > kPolledFilesMax) return Next::kResume;
+  const Word mask = has_mask && thread.argument(5) != 0 ? thread.get<Word>(thread.argument(5)) : 0;
+  const std::optional<Next> next = await_selected(thread, count)
+                                       ? run_ready_call(thread)
+                                       : await_readiness(simulation, thread, timeout, mask);
+  if (next.value_or(Next::kResume) == Next::kResume && thread.call->deadline) {
+    timespec left = to_timespec(time_left(simulation, thread));
+    left.tv_nsec /= has_mask ? 1 : kMicrosecond;
+    thread.put(time, left);
+  }
+  if (next) return *next;
+  constexpr std::size_t kBitsOfAWord = 64;
+  const std::vector<Word> empty((count + kBitsOfAWord - 1) / kBitsOfAWord);
+  for (const int position : {1, 2, 3}) {
+    if (thread.argument(position) != 0)
+      thread.write(thread.argument(position), empty.data(), empty.size() * sizeof(Word));
+  }
+  return answer(thread, 0);
+}
+
+}  // namespace
+
+TrappedCalls poll_calls() {
+  using enum TrappedCall::Cost;
+  // An epoll without a timeout cannot block. Those are a sixth of a Go program's calls.
+  constexpr TrappedCall::Condition kMayWait{.argument = 3, .is_equal = false};
+  return {{SYS_epoll_pwait, on_epoll_wait, kIdle, kMayWait},
+          {SYS_epoll_wait, on_epoll_wait, kIdle, kMayWait},
+          {SYS_poll, on_poll, kIdle},
+          {SYS_ppoll, on_poll, kIdle},
+          {SYS_select, on_select, kIdle},
+          {SYS_pselect6, on_select, kIdle}};
+}
+
+}  // namespace causalcheck::virtual_time

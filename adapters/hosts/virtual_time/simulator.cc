@@ -1,0 +1,54 @@
+#include "adapters/hosts/virtual_time/simulator.h"
+
+#include <cstdlib>
+#include <optional>
+
+#include "adapters/hosts/virtual_time/errors.h"
+#include "adapters/hosts/virtual_time/instructions.h"
+#include "adapters/hosts/virtual_time/isolation.h"
+#include "adapters/hosts/virtual_time/kept_inputs.h"
+#include "adapters/hosts/virtual_time/processes.h"
+#include "adapters/hosts/virtual_time/running_thread.h"
+#include "adapters/hosts/virtual_time/scheduler.h"
+
+namespace causalcheck::virtual_time {
+namespace {
+
+void set_environment() {
+  std::map<std::string, std::string> variables = kept_variables();
+  variables["TMPDIR"] = kScratchFolder;
+  variables.emplace("TZ", "UTC");
+  // Or else the first run would leave files that the second reads.
+  variables["PYTHONDONTWRITEBYTECODE"] = "1";
+  ::clearenv();
+  for (const auto& [name, value] : variables) ::setenv(name.c_str(), value.c_str(), 1);
+  checked(::chdir("/"), "change the directory");
+}
+
+}  // namespace
+
+SimulatorOutcome simulate(const SimulatorOptions& options) {
+  std::optional<Simulation> simulation;
+  std::string why_stopped;
+  try {
+    simulation.emplace(options.seed, isolate(options));
+    set_environment();
+    std::signal(SIGPIPE, SIG_IGN);  // we write to pipes on behalf of threads
+    const InstructionTraps traps;
+    start_first_process(*simulation, options.command);
+    start_real_ticks();
+    run_scheduler(*simulation);
+  } catch (const Unsupported& error) {
+    why_stopped = error.what();
+  }
+  stop_real_ticks();
+  if (!simulation) return {.why_stopped = why_stopped};
+  SimulatorOutcome outcome = std::move(simulation->outcome);
+  outcome.why_stopped = why_stopped;
+  outcome.digest = simulation->digest.value();
+  outcome.nanoseconds = simulation->now();
+  outcome.log = simulation->log.take(simulation->now());
+  return outcome;
+}
+
+}  // namespace causalcheck::virtual_time
