@@ -1,5 +1,6 @@
 #pragma once
 
+#include <arpa/inet.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 
@@ -11,6 +12,8 @@ namespace causalcheck {
 /// The network of the simulator, for a harness that runs in it. Each node is one of its hosts.
 class VirtualNetwork final : public ClusterNetwork {
  public:
+  ~VirtualNetwork() override { ask(virtual_time::Request::kDivert, 0, 0); }
+
   [[nodiscard]] static int host_of(std::size_t node) { return static_cast<int>(node) + 1; }
   /// Makes `request` for each of `links`.
   static void ask_for(const std::vector<Link>& links, virtual_time::Request request,
@@ -48,8 +51,11 @@ class VirtualNetwork final : public ClusterNetwork {
   [[nodiscard]] Result<TcpProxy::MakeSocket> sockets_of_proxy() override {
     return TcpProxy::MakeSocket([] { return ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0); });
   }
-  /// The simulator does that wherever the harness listens.
-  [[nodiscard]] Result<void> divert(const std::vector<Endpoint>& /*ports*/) override { return {}; }
+  [[nodiscard]] Result<void> divert(const std::vector<Endpoint>& ports) override {
+    for (const Endpoint& port : ports)
+      ask(virtual_time::Request::kDivert, ntohl(::inet_addr(port.host.c_str())), port.port);
+    return {};
+  }
 };
 
 }  // namespace causalcheck

@@ -145,7 +145,6 @@ void Network::listen(Socket& socket, int file) {
       throw CallError{EADDRINUSE};
   }
   socket.state = State::kListening;
-  if (socket.host == kHarnessHost) proxied_.insert(socket.local);
 }
 
 int Network::host_at(int from, Address address) const {

@@ -88,6 +88,9 @@ class Network {
 
   [[nodiscard]] bool listens(int host, Address address) const;
   // As in Request.
+  void divert(Address address) {
+    address.port == 0 ? proxied_.clear() : void(proxied_.insert(address));
+  }
   void cut(int from, int to) { ++links_[{from, to}].cuts; }
   void heal(int from, int to);
   void slow_down(int from, int to, Nanos delay) { links_[{from, to}].delay = delay; }

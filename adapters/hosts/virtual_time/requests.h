@@ -24,6 +24,7 @@ constexpr std::uint32_t address_of_host(int host) {
 /// Each has its arguments beside it. A link leads from one host to another.
 enum class Request : std::uint8_t {
   kListens,     // host, IPv4 address, port: 1 if a connection there would be accepted
+  kDivert,      // IPv4 address, port: the clients reach the harness there; 0, 0 ends all that
   kCutLink,     // from, to: nothing passes until as many kHealLink have come
   kHealLink,    // from, to
   kSlowLink,    // from, to, nanoseconds

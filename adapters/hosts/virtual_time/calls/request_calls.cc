@@ -19,6 +19,10 @@ Next on_request(Simulation& simulation, Thread& thread) {
                             static_cast<std::uint16_t>(amount(3))};
       return answer(thread, network.listens(host, address) ? 1 : 0);
     }
+    case Request::kDivert:
+      network.divert(
+          {static_cast<std::uint32_t>(amount(1)), static_cast<std::uint16_t>(amount(2))});
+      break;
     case Request::kCutLink:
       network.cut(host, other);
       break;

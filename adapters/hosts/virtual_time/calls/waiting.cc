@@ -13,8 +13,9 @@
 namespace causalcheck::virtual_time {
 namespace {
 
-// Linux adds so much to a timeout. Without it, Go's monitor thread would wake thrice as often.
-constexpr Nanos kTimerSlack = 50 * kMicrosecond;
+// A wait lasts this much longer, as on a busy machine. With the 50 of an idle one, the monitor
+// thread of Go would make a fifth of a server's calls.
+constexpr Nanos kTimerSlack = 200 * kMicrosecond;
 
 std::optional<Nanos> time_at(const Thread& thread, Word address, Nanos unit) {
   if (address == 0) return std::nullopt;
