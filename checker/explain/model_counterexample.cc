@@ -282,14 +282,17 @@ std::set<std::size_t> racing_calls(const model::Failure& failure, Position until
 
 std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
                                    const History& history) {
+  constexpr std::size_t kReconnectsShown = 4;
   const std::vector<ApiCall>& all = history.api_calls;
   Position last = failure && all[failure->call].end != 0 ? all[failure->call].end : kNever;
   // Without real time, a later transaction may be what rules an order out.
   if (failure && !failure->race.empty() && all[failure->call].invocation.verb == ApiVerb::kTransact)
     last = kNever;
   const bool stores_null = offer_in(history).contract.stores_null;
-  const std::set<std::size_t> reconnects =
+  std::set<std::size_t> reconnects =
       failure ? reconnects_inside(*failure, history) : std::set<std::size_t>();
+  // A long fault makes a client connect again for each call.
+  while (reconnects.size() > kReconnectsShown) reconnects.erase(reconnects.begin());
   const std::set<std::size_t> race =
       failure ? racing_calls(*failure, last, history) : std::set<std::size_t>();
   std::vector<ShownCall> calls;

@@ -517,7 +517,7 @@ std::string Runner::network_log() const { return parts_->network_log(); }
 const FaultTimeline* Runner::fault_timeline() const { return parts_->fault_timeline(); }
 const BackendDeclaration& Runner::declared() const { return parts_->declared(); }
 Simulated* Runner::simulation() const { return parts_->simulation(); }
-bool Runner::has_seeded_threads() const { return parts_->is_remote(); }
+bool Runner::has_seeded_threads() const { return parts_->reach().has_seeded_threads; }
 std::vector<std::string> Runner::nodes_that_can_lag() const { return parts_->nodes_that_can_lag(); }
 Watch Runner::watched_by(WatchList& watches) const {
   return Watch(

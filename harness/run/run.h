@@ -49,10 +49,11 @@ struct TestReach {
   bool cuts_clients_only = false;                   // a partition separates no nodes
   bool faults_above_adapter = false;  // requests are lost between harness and adapter, not below it
   bool on_threads = false;
-  bool fails_over = false;   // it has several nodes, which can undergo long faults
-  bool simulated = false;    // an adapter program in lock step
-  bool owns_folder = false;  // the harness can kill the store and cut its power
-  bool has_network = false;  // its nodes run on a simulated network
+  bool fails_over = false;          // it has several nodes, which can undergo long faults
+  bool simulated = false;           // an adapter program in lock step
+  bool owns_folder = false;         // the harness can kill the store and cut its power
+  bool has_network = false;         // its nodes run on a simulated network
+  bool has_seeded_threads = false;  // as Runner has it
   bool operator==(const TestReach&) const = default;
 };
 

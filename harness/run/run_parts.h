@@ -58,7 +58,7 @@ class Runner::Parts {
     return clients_.faults() != nullptr && !abandoned_ ? clients_.faults()->long_fault() : nullptr;
   }
   [[nodiscard]] const FaultTimeline* fault_timeline() const;
-  [[nodiscard]] bool is_remote() const { return remote_ != nullptr; }
+  [[nodiscard]] const TestReach& reach() const { return reach_; }
   [[nodiscard]] const BackendDeclaration& declared() const { return declared_; }
   [[nodiscard]] Simulated* simulation() const { return simulation_; }
   [[nodiscard]] std::vector<std::string> nodes_that_can_lag() const {

@@ -28,6 +28,7 @@ log.seek(0)
 lines = [line for line in log if line.endswith("]\n") and "\0" not in line]
 values = dict(json.loads(line[line.rindex('["key-'):]) for line in lines if '["key-' in line)
 lock, writes = threading.Lock(), itertools.count()
+written_at: dict[str, float] = {}
 if bug == "empties-log":
     log.truncate(0)
 if os.environ.get("VERSION") == "forgets":
@@ -77,6 +78,9 @@ class Handler(socketserver.StreamRequestHandler):
         with lock:
             if value and bug == "replies-when-slow":
                 threading.Timer(0.015, self.reply_early).start()
+            if value and bug == "trusts-clock":
+                value = value if time.time() >= written_at.get(key, 0) else []
+                written_at[key] = max(time.time(), written_at.get(key, 0))
             if value and (bug != "fills-up" or next(writes) < 2000):
                 append(key, value[0])
                 values[key] = value[0]

@@ -144,7 +144,7 @@ class Matrix(ProgramTest):
         if host == "cluster":
             self.write("node.py", NODE)
             self.write("cluster.json", json.dumps({**CLUSTER, "adapter": program}))
-            backend = "cluster:cluster.json"
+            backend = "cluster:cluster.json" + (" --simulate" if fault.startswith("bad-") else "")
         if claim and cell.language in TOOLS:  # their libraries pass the flag
             flags += f" --claim {claim}"
         if fault == "upgrade":

@@ -30,9 +30,9 @@ std::string with(std::string text, const std::string& from, const std::string& t
 }
 
 TEST(PlanFile, EveryDrawnSequenceOfLongFaultsReadsBack) {
-  const std::array<std::string, 10> kinds{"partition",  "pause",    "crash",     "power-loss",
+  const std::array<std::string, 12> kinds{"partition",  "pause",    "crash",     "power-loss",
                                           "io-error",   "shutdown", "slow-disk", "disk-loss",
-                                          "membership", "upgrade"};
+                                          "membership", "upgrade",  "bad-link",  "bad-clock"};
   for (std::uint32_t chosen = 1; chosen < 1U << kinds.size(); ++chosen) {
     PlanOptions options{.backend = "cluster:a.json"};
     options.long_faults = {.one_in = 1,

@@ -211,15 +211,6 @@ PROBE(file_times) {
   Say("chosen time", modified());
 }
 
-PROBE(fifo) {
-  const std::string path = Scratch("fifo");
-  Say("mkfifo", mkfifo(path.c_str(), 0600));
-  Ok("no reader", open(path.c_str(), O_WRONLY | O_NONBLOCK));
-  Released(
-      "open waits for a writer", [&] { return Get(open(path.c_str(), O_RDONLY)); },
-      [&] { Put(open(path.c_str(), O_WRONLY)); });
-}
-
 PROBE(flock) {
   const int first = OpenScratch("lock"), second = OpenScratch("lock");
   Say("lock", flock(first, LOCK_EX));

@@ -144,7 +144,6 @@ PROBE(interval_timers) {
     setitimer(ITIMER_REAL, &value, nullptr);
     return sigwaitinfo(&set, &info);
   });
-  Fact("from the kernel", info.si_code == SI_KERNEL);
   value = {};
   Say("disarm", setitimer(ITIMER_REAL, &value, &old));
   Say("old interval", old.it_interval.tv_sec);

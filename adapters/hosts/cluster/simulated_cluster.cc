@@ -146,7 +146,7 @@ std::vector<ServerLog> SimulatedCluster::server_logs() const {
   logs.push_back({kInputsName,
                   "hashes of what the run depends on",
                   {},
-                  inputs_to_text(simulation_inputs(outcome_.files))});
+                  inputs_to_text(simulation_inputs(file(), outcome_.files))});
   return logs;
 }
 
@@ -159,7 +159,7 @@ std::optional<std::vector<std::string>> SimulatedCluster::changes_since(
       fs::is_directory(folder, missing) ? fs::path(folder) : fs::path(folder).parent_path();
   for (const fs::path& place : {run, run / ".."}) {
     if (const auto saved = read_file(place / "servers" / (std::string(kInputsName) + ".log")))
-      return changes_between(inputs_in(*saved), simulation_inputs(outcome_.files));
+      return changes_between(inputs_in(*saved), simulation_inputs(file(), outcome_.files));
   }
   return std::nullopt;
 }

@@ -45,10 +45,11 @@ std::string processor_model() {
 
 }  // namespace
 
-SimulationInputs simulation_inputs(const std::set<std::string>& files) {
+SimulationInputs simulation_inputs(const ClusterFile& cluster, const std::set<std::string>& files) {
   utsname system{};
   ::uname(&system);
-  SimulationInputs inputs{{"the kernel", hex_hash(system.release)},
+  SimulationInputs inputs{{"the cluster file", hex_hash(cluster.text)},
+                          {"the kernel", hex_hash(system.release)},
                           {"the processor", hex_hash(processor_model())}};
   for (const auto& [name, value] : virtual_time::kept_variables())
     inputs["variable " + visible(name)] = hex_hash(scrub_secrets(value));

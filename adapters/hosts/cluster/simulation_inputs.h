@@ -5,14 +5,17 @@
 #include <string>
 #include <vector>
 
+#include "adapters/hosts/cluster/cluster_file.h"
+
 namespace causalcheck {
 
 /// All that a simulated run depends on beside its plan, as hashes by name: "file /usr/bin/etcd",
 /// "variable PATH", "the kernel".
 using SimulationInputs = std::map<std::string, std::string>;
 
-/// Of a run that has tried to read `files`, on this machine and with this environment.
-[[nodiscard]] SimulationInputs simulation_inputs(const std::set<std::string>& files);
+/// Of a run of `cluster` that has tried to read `files`, on this machine and with this environment.
+[[nodiscard]] SimulationInputs simulation_inputs(const ClusterFile& cluster,
+                                                 const std::set<std::string>& files);
 
 /// A line for each, and back. Other lines are passed over.
 [[nodiscard]] std::string inputs_to_text(const SimulationInputs& inputs);

@@ -122,28 +122,49 @@ std::uint16_t Network::free_port(int host) {
 }
 
 bool Network::listens(int host, Address address) const {
-  return is_taken(host, address) || is_taken(host, {INADDR_ANY, address.port});
+  return std::ranges::any_of(
+      std::array{address, Address{INADDR_ANY, address.port}}, [&](Address one) {
+        const auto last = named_.find({host, one});
+        return last != named_.end() && last->second->state == State::kListening &&
+               is_taken(host, one);
+      });
 }
 
-// Only a listener has a name, so that sockets which are merely bound never conflict.
-void Network::bind(Socket& socket, Address address) {
+// The kernel frees the name when the program has closed its last descriptor.
+bool Network::take_name(const Socket& socket, int file, Address address) {
+  if (UnixName(socket.host, address).bind(file) != 0) return false;
+  named_[{socket.host, address}] = &socket;
+  return true;
+}
+
+// A socket that allows others on its port gets its name only when it listens.
+void Network::bind(Socket& socket, int file, Address address) {
   if (socket.local.port != 0) throw CallError{EINVAL};
   if (socket.host != kHarnessHost && address.ip != INADDR_ANY && !is_loopback(address.ip) &&
       address.ip != address_of_host(socket.host))
     throw CallError{EADDRNOTAVAIL};
-  if (address.port == 0) address.port = free_port(socket.host);
-  if (!socket.shares_port && listens(socket.host, address)) throw CallError{EADDRINUSE};
+  const auto is_in_use = [&] {
+    return is_taken(socket.host, address) || is_taken(socket.host, {INADDR_ANY, address.port});
+  };
+  if (address.port == 0) {
+    do {
+      address.port = free_port(socket.host);
+    } while (is_in_use());
+  } else if (!socket.shares_port && is_in_use()) {
+    throw CallError{EADDRINUSE};
+  }
   socket.local = address;
+  if (!socket.reuses_address && !socket.shares_port)
+    socket.has_name = take_name(socket, file, address);
 }
 
 void Network::listen(Socket& socket, int file) {
   if (socket.state != State::kNew) return;
-  if (socket.local.port == 0) socket.local.port = free_port(socket.host);
-  if (UnixName(socket.host, socket.local).bind(file) != 0) {
-    // Of those that share a port, the first gets all connections.
-    if (!socket.shares_port || UnixName(fmt::format("idle {}", socket.serial)).bind(file) != 0)
-      throw CallError{EADDRINUSE};
-  }
+  if (socket.local.port == 0) bind(socket, file, {});
+  // Of those that share a port, the first gets all connections.
+  if (!socket.has_name && !take_name(socket, file, socket.local) &&
+      (!socket.shares_port || UnixName(fmt::format("idle {}", socket.serial)).bind(file) != 0))
+    throw CallError{EADDRINUSE};
   socket.state = State::kListening;
 }
 

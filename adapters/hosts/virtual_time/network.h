@@ -36,7 +36,9 @@ struct Socket {
   State state = State::kNew;
   Address local{};
   Address remote{};
-  int error = 0;  // that the next call reports
+  int error = 0;          // that the next call reports
+  bool has_name = false;  // by which others find its address in use
+  bool reuses_address = false;
   bool shares_port = false;
   bool resets_on_close = false;
   std::map<std::pair<int, int>, std::string> options{};  // by level and name
@@ -72,7 +74,7 @@ class Network {
   /// Null unless the inode is that of a TCP socket.
   [[nodiscard]] Socket* find(ino_t inode) const;
 
-  void bind(Socket& socket, Address address);
+  void bind(Socket& socket, int file, Address address);
   /// The program's own call has to follow.
   void listen(Socket& socket, int file);
   /// The socket becomes writable when that has succeeded or failed.
@@ -112,6 +114,7 @@ class Network {
 
   Socket& make_socket(int host);
   [[nodiscard]] std::uint16_t free_port(int host);
+  [[nodiscard]] bool take_name(const Socket& socket, int file, Address address);
   [[nodiscard]] int host_at(int from, Address address) const;
   [[nodiscard]] std::vector<Socket*> connections(int from, int to);
   void transmit(Socket& sender, std::function<void()> arrive);
@@ -133,7 +136,8 @@ class Network {
   std::deque<Socket> sockets_{};   // by serial number
   std::unordered_map<ino_t, Socket*> by_inode_{};
   std::map<std::pair<int, int>, Link> links_{};
-  std::map<int, std::uint32_t> ports_used_{};  // by host
+  std::map<int, std::uint32_t> ports_used_{};                 // by host
+  std::map<std::pair<int, Address>, const Socket*> named_{};  // the last to get each name
   std::set<Address> proxied_{};  // where the harness stands between the clients and a node
 };
 

@@ -38,11 +38,12 @@ struct Host {
 struct Timer {
   enum class Kind : std::uint8_t { kAlarm, kFile, kPosix };
   Kind kind = Kind::kAlarm;
-  int id = 0;  // the descriptor of a timerfd, or the id of timer_create
+  int id = 0;
   ClockKind clock = ClockKind::kMonotonic;
   std::optional<Deadline> due{};
   Nanos period = 0;
-  std::uint64_t expirations = 0;  // of a timerfd, since it was last read
+  std::uint64_t expirations = 0;  // since a timerfd was last read, or for the last signal
+  int file = -1;                  // where the process last had that timerfd
   int signal = SIGALRM;           // or 0
   pid_t thread = 0;               // that gets it; 0: any
   sigval value{};
@@ -152,7 +153,7 @@ struct Simulation {
   std::set<pid_t> early_births{};  // threads that stopped before their parents did
   FileStatuses statuses;
   std::set<FileId> own_sockets{};  // Unix sockets that were bound inside
-  std::uint64_t serial = 0;        // orders the waits for futexes
+  std::uint64_t serial = 0;        // orders the waits for futexes, and names timers
   pid_t first_process = 0;
   SimulatorOutcome outcome{};
 };

@@ -1,5 +1,9 @@
 #include "adapters/hosts/virtual_time/simulator.h"
 
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <csignal>
 #include <cstdlib>
 #include <optional>
 
@@ -25,6 +29,14 @@ void set_environment() {
   checked(::chdir("/"), "change the directory");
 }
 
+// Our exit would end them too, but their processor time would then count for nobody.
+void end_all_processes() {
+  if (::getpid() != 1) return;
+  ::kill(-1, SIGKILL);
+  while (::waitpid(-1, nullptr, __WALL) > 0) {
+  }
+}
+
 }  // namespace
 
 SimulatorOutcome simulate(const SimulatorOptions& options) {
@@ -43,6 +55,7 @@ SimulatorOutcome simulate(const SimulatorOptions& options) {
   }
   stop_real_ticks();
   if (!simulation) return {.why_stopped = why_stopped};
+  end_all_processes();
   SimulatorOutcome outcome = std::move(simulation->outcome);
   outcome.why_stopped = why_stopped;
   outcome.digest = simulation->digest.value();

@@ -74,7 +74,7 @@ CAUSALCHECK_STORED(Coverage, 0, offered_calls, offered_faults, offers_expiry, ex
                    runs_at_point, runs_with_true_point);
 CAUSALCHECK_STORED(ValueOutcomes, 0, accepted, longest_accepted, refused, shortest_refused);
 CAUSALCHECK_STORED(TestReach, 0, unsupported, cuts_clients_only, faults_above_adapter, on_threads,
-                   fails_over, simulated, owns_folder, has_network);
+                   fails_over, simulated, owns_folder, has_network, has_seeded_threads);
 CAUSALCHECK_STORED(RunLimits, 0, max_error_ppm, call_timeout, stall_timeout, strict, untested);
 CAUSALCHECK_STORED(RunFailure, 2, kind, text, is_livelock);
 CAUSALCHECK_STORED(Replays, 2, fails, tries);

@@ -224,8 +224,11 @@ std::string known_lines(const CampaignResult& result, const std::string& file) {
          " with your reason:\n" + others;
 }
 
-constexpr std::string_view kOnThreads =
-    "  determinism          none: the operating system schedules the threads\n";
+std::string on_threads(const CampaignSummary& s) {
+  return s.reach.has_seeded_threads
+             ? "  determinism          virtual time: the seed schedules the threads\n"
+             : "  determinism          none: the operating system schedules the threads\n";
+}
 
 /// What there is to say of runs under the deterministic scheduler.
 std::string on_fibers(const CampaignSummary& s) {
@@ -260,7 +263,7 @@ std::string statistics_lines(const CampaignSummary& s, bool threads) {
   text += method_lines(s) + small_programs_line(s) + point_lines(s) + call_error_lines(s) +
           holds_text(s.holds);
   if (s.reach.has_network) return text + message_line(s.coverage);
-  text += threads ? latency_lines(s) + std::string(kOnThreads) : on_fibers(s);
+  text += threads ? latency_lines(s) + on_threads(s) : on_fibers(s);
   return text;
 }
 

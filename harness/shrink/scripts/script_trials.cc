@@ -114,7 +114,12 @@ std::uint32_t ScriptTrials::rounds_for(const Plan& plan) const {
   const bool races = has_overlaps(script);
   // Three times the expected number misses once in twenty.
   const auto by_rate = static_cast<std::uint32_t>(fails_ == 0 ? 1 : std::ceil(3 * tries_ / fails_));
-  if (is_seeded_) return fails_ == tries_ && !races ? 1 : std::clamp(by_rate, 2U, kSeedsMax);
+  if (is_seeded_) {
+    // A guess that would save most of the script is worth more tries, and each of them is quick.
+    const bool is_leap = script.size() <= kReadableScript && script_.size() > 2 * script.size();
+    const std::uint32_t least = is_leap ? kRaceRoundsLeast : fails_ == tries_ && !races ? 1 : 2;
+    return std::clamp(fails_ == tries_ ? 1 : by_rate, least, kSeedsMax);
+  }
   if (!on_threads_) {
     const bool draws_faults =
         plan.interrupts_calls || (faults_of(plan.faults) | faults_in(script)) != faults_in(script);

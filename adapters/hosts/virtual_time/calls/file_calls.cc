@@ -33,6 +33,9 @@ Next on_open(Simulation& simulation, Thread& thread) {
         (thread.int_argument(position + 1) & (O_ACCMODE | O_DIRECTORY)) == O_RDONLY;
     if (reads_file && !path.starts_with("/dev/") && !path.starts_with("/proc/"))
       simulation.outcome.files.insert(path);
+    if (struct stat status{};
+        (thread.int_argument(position + 1) & O_TRUNC) != 0 && ::stat(path.c_str(), &status) == 0)
+      simulation.statuses.note_write(status, simulation.read_clock(thread, ClockKind::kWall));
     return Next::kResume;
   }
   const std::optional<std::string> content = canned_file(simulation, thread, path);
@@ -54,6 +57,23 @@ Next on_stat(Simulation& simulation, Thread& thread) {
     thread.put(place, status);
   }
   return answer(thread, result);
+}
+
+Next on_utimensat(Simulation& simulation, Thread& thread) {
+  const std::string path =
+      thread.argument(1) == 0
+          ? thread.proc_path("fd/" + std::to_string(thread.int_argument(0)))
+          : absolute_path(thread, thread.int_argument(0), thread.text_at(thread.argument(1)));
+  const timespec time = thread.argument(2) == 0
+                            ? timespec{0, UTIME_NOW}
+                            : thread.get<timespec>(thread.argument(2) + sizeof time);
+  if (struct stat status{}; time.tv_nsec != UTIME_OMIT && ::stat(path.c_str(), &status) == 0) {
+    simulation.statuses.note_write(
+        status, time.tv_nsec == UTIME_NOW
+                    ? simulation.read_clock(thread, ClockKind::kWall)
+                    : std::min(time.tv_sec, kForEver / kSecond) * kSecond + time.tv_nsec);
+  }
+  return Next::kResume;
 }
 
 // Nothing tells when a lock becomes free, so it is tried again and again.
@@ -85,6 +105,7 @@ TrappedCalls file_calls() {
           {SYS_fstat, on_stat, kFree},
           {SYS_stat, on_stat, kFree},
           {SYS_lstat, on_stat, kFree},
+          {SYS_utimensat, on_utimensat, kFree},
           {SYS_fsync, on_sync, kOnFile},
           {SYS_fdatasync, on_sync, kOnFile},
           {SYS_flock, on_flock},

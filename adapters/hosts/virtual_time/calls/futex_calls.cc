@@ -81,10 +81,12 @@ Next lock_futex(Simulation& simulation, Thread& thread, bool may_wait) {
 
 Next on_futex(Simulation& simulation, Thread& thread) {
   const Word address = thread.argument(0);
+  if (address % sizeof(int) != 0) throw CallError{EINVAL};
   switch (thread.int_argument(1) & FUTEX_CMD_MASK) {
     case FUTEX_WAIT:
       return wait_for_futex(simulation, thread, false);
     case FUTEX_WAIT_BITSET:
+      if (thread.int_argument(5) == 0) throw CallError{EINVAL};
       return wait_for_futex(simulation, thread, true);
     case FUTEX_WAKE:
       return answer(thread, wake_futex(simulation, thread, address, thread.int_argument(2)));
@@ -94,10 +96,12 @@ Next on_futex(Simulation& simulation, Thread& thread) {
     case FUTEX_REQUEUE:
     case FUTEX_WAKE_BITSET:
       return answer(thread, wake_futex(simulation, thread, address, INT_MAX));
-    case FUTEX_WAKE_OP:  // the kernel's call changes the second word
-      wake_futex(simulation, thread, address, INT_MAX);
-      wake_futex(simulation, thread, thread.argument(4), INT_MAX);
-      return Next::kResume;
+    case FUTEX_WAKE_OP: {
+      const std::int64_t changed = thread.run(SYS_futex);  // the second word
+      if (changed < 0) return answer(thread, changed);
+      const int first = wake_futex(simulation, thread, address, INT_MAX);
+      return answer(thread, first + wake_futex(simulation, thread, thread.argument(4), INT_MAX));
+    }
     case FUTEX_LOCK_PI:
       return lock_futex(simulation, thread, true);
     case FUTEX_TRYLOCK_PI:

@@ -24,6 +24,8 @@ constexpr Nanos kClockTick = 10 * kMillisecond;
 
 Next on_getrandom(Simulation& /*simulation*/, Thread& thread) {
   constexpr Word kRandomBytesMax = (32U << 20U) - 1;  // as in Linux
+  constexpr unsigned kFlagsMax = 7;
+  if (static_cast<unsigned>(thread.argument(2)) > kFlagsMax) throw CallError{EINVAL};
   const std::string bytes =
       thread.host().entropy.bytes(std::min(thread.argument(1), kRandomBytesMax));
   thread.write(thread.argument(0), bytes.data(), bytes.size());
@@ -36,7 +38,10 @@ Next on_sched_getaffinity(Simulation& simulation, Thread& thread) {
   return answer(thread, sizeof(Word));
 }
 
-Next on_sched_setaffinity(Simulation& /*simulation*/, Thread& thread) { return answer(thread, 0); }
+Next on_sched_setaffinity(Simulation& simulation, Thread& thread) {
+  const auto wanted = thread.get<std::uint8_t>(thread.argument(2));
+  return answer(thread, wanted % (1 << simulation.tuning.processors) == 0 ? -EINVAL : 0);
+}
 
 Next on_getcpu(Simulation& /*simulation*/, Thread& thread) {
   thread.put(thread.argument(0), 0);
@@ -45,6 +50,8 @@ Next on_getcpu(Simulation& /*simulation*/, Thread& thread) {
 }
 
 Next on_getrusage(Simulation& simulation, Thread& thread) {
+  if (thread.int_argument(0) < RUSAGE_CHILDREN || thread.int_argument(0) > RUSAGE_THREAD)
+    throw CallError{EINVAL};
   const Nanos used = simulation.read_clock(thread, ClockKind::kProcessor);
   rusage usage{};
   usage.ru_utime = {used / kSecond, used % kSecond / kMicrosecond};

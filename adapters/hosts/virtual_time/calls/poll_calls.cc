@@ -1,6 +1,7 @@
 // poll, select and epoll. We poll copies of the descriptors. Once the real call would return at
 // once, it runs, and the kernel fills in its result.
 #include <poll.h>
+#include <sys/epoll.h>
 #include <sys/syscall.h>
 
 #include <algorithm>
@@ -52,7 +53,16 @@ Next run_ready_call(Thread& thread) {
   return Next::kResume;
 }
 
+/// The raw ppoll, select and pselect6 tell how much of their timeout at `place` is left.
+void write_time_left(const Simulation& simulation, const Thread& thread, Word place, Nanos unit) {
+  if (!thread.call->deadline) return;
+  timespec left = to_timespec(time_left(simulation, thread));
+  left.tv_nsec /= unit;
+  thread.put(place, left);
+}
+
 Next on_epoll_wait(Simulation& simulation, Thread& thread) {
+  if (thread.int_argument(2) <= 0) return Next::kResume;
   // It may watch a signalfd. Our poll would even take that off its list of ready files.
   if (const SignalSet wanted = thread.process->signals_of_files;
       wanted != 0 && (wanted & pending_signals(thread)) != 0) {
@@ -63,7 +73,10 @@ Next on_epoll_wait(Simulation& simulation, Thread& thread) {
   const Word mask = thread.number() == SYS_epoll_pwait ? thread.argument(4) : 0;
   const auto next =
       await_readiness(simulation, thread, milliseconds_in(thread.int_argument(3)), mask);
-  return next ? *next : answer(thread, 0);
+  if (next) return *next;
+  epoll_event none{};
+  const bool is_epoll = ::epoll_wait(thread.awaited.back().copy.get(), &none, 1, 0) == 0;
+  return answer(thread, is_epoll ? 0 : -EINVAL);
 }
 
 Next on_poll(Simulation& simulation, Thread& thread) {
@@ -74,13 +87,15 @@ Next on_poll(Simulation& simulation, Thread& thread) {
   if (count > kPolledFilesMax) return Next::kResume;
   std::vector<pollfd> files(count);
   thread.read(thread.argument(0), files.data(), count * sizeof(pollfd));
-  for (pollfd& file : files) {
-    if (file.fd >= 0 && await_polled(thread, file.fd, file.events)) return run_ready_call(thread);
-    file.revents = 0;
-  }
-  if (const auto next =
-          await_readiness(simulation, thread, timeout, has_mask ? thread.argument(3) : 0))
-    return *next;
+  const bool has_result = std::ranges::any_of(files, [&thread](const pollfd& file) {
+    return file.fd >= 0 && await_polled(thread, file.fd, file.events);
+  });
+  const std::optional<Next> next =
+      has_result ? run_ready_call(thread)
+                 : await_readiness(simulation, thread, timeout, has_mask ? thread.argument(3) : 0);
+  if (has_mask && next != Next::kPark) write_time_left(simulation, thread, thread.argument(2), 1);
+  if (next) return *next;
+  for (pollfd& file : files) file.revents = 0;
   thread.write(thread.argument(0), files.data(), count * sizeof(pollfd));
   return answer(thread, 0);
 }
@@ -112,11 +127,7 @@ Next on_select(Simulation& simulation, Thread& thread) {
   const std::optional<Next> next = await_selected(thread, count)
                                        ? run_ready_call(thread)
                                        : await_readiness(simulation, thread, timeout, mask);
-  if (next.value_or(Next::kResume) == Next::kResume && thread.call->deadline) {
-    timespec left = to_timespec(time_left(simulation, thread));
-    left.tv_nsec /= has_mask ? 1 : kMicrosecond;
-    thread.put(time, left);
-  }
+  if (next != Next::kPark) write_time_left(simulation, thread, time, has_mask ? 1 : kMicrosecond);
   if (next) return *next;
   constexpr std::size_t kBitsOfAWord = 64;
   const std::vector<Word> empty((count + kBitsOfAWord - 1) / kBitsOfAWord);

@@ -1,4 +1,5 @@
 // Ending, and waiting for a child or a semaphore.
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/sem.h>
 #include <sys/syscall.h>
@@ -6,6 +7,7 @@
 
 #include <algorithm>
 
+#include "adapters/hosts/virtual_time/calls/futex_calls.h"
 #include "adapters/hosts/virtual_time/calls/waiting.h"
 #include "adapters/hosts/virtual_time/errors.h"
 #include "adapters/hosts/virtual_time/signals.h"
@@ -46,7 +48,14 @@ Next on_exit(Simulation& simulation, Thread& thread) {
   };
   const bool stays =
       thread.id() == thread.process->id && std::ranges::any_of(simulation.threads, is_sibling);
-  return stays ? Next::kPark : Next::kResume;
+  if (!stays) return Next::kResume;
+  const Word none = 0;
+  const Word place = simulation.page.lend(&none, sizeof none);
+  if (thread.run(SYS_prctl, {{0, PR_GET_TID_ADDRESS}, {1, place}}) == 0) {
+    thread.put(thread.get<Word>(place), 0);  // for pthread_join
+    wake_changed_futexes(simulation, thread.host());
+  }
+  return Next::kPark;
 }
 
 // Nothing tells when a semaphore changes, so it is tried again and again.

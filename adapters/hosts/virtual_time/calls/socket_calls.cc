@@ -92,7 +92,7 @@ Next on_socket(Simulation& simulation, Thread& thread) {
 
 Next on_bind(Simulation& simulation, Thread& thread) {
   if (Socket* const socket = socket_of(simulation, thread)) {
-    simulation.network.bind(*socket, address_given(thread));
+    simulation.network.bind(*socket, thread.call->file.get(), address_given(thread));
     return answer(thread, 0);
   }
   // A resolver's datagrams fail as they do without a route. But a server may need its own.
@@ -126,7 +126,11 @@ Next on_connect(Simulation& simulation, Thread& thread) {
     // A daemon of the machine would answer in real time.
     const std::optional<FileId> file = socket_file_given(thread);
     if (file && !simulation.own_sockets.contains(*file)) throw CallError{ECONNREFUSED};
-    return Next::kResume;
+    if (!S_ISSOCK(thread.call->status.st_mode) || !is_blocking(thread)) return Next::kResume;
+    // Nothing tells when a backlog has room again.
+    const std::int64_t result =
+        without_blocking(thread, [&thread] { return thread.run(SYS_connect); });
+    return result == -EAGAIN ? back_off(simulation, thread) : answer(thread, result);
   }
   const bool is_new = socket->state == SocketState::kNew;
   if (is_new) simulation.network.connect(*socket, thread.call->file.get(), address_given(thread));
@@ -172,10 +176,12 @@ Next on_get_name(Simulation& simulation, Thread& thread) {
   return answer(thread, 0);
 }
 
-/// Those that the Unix socket has to keep, since the kernel or `await_file` acts on them.
+/// Those that the Unix socket has to keep, since the kernel or `await_file` acts on them, and
+/// those that it has to refuse.
 bool is_option_of_kernel(int level, int name) {
-  return level == SOL_SOCKET &&
-         (name == SO_RCVTIMEO || name == SO_SNDTIMEO || name == SO_TYPE || name == SO_ACCEPTCONN);
+  constexpr int kNameMax = 128;
+  return level == SOL_SOCKET && (name > kNameMax || name == SO_RCVTIMEO || name == SO_SNDTIMEO ||
+                                 name == SO_TYPE || name == SO_ACCEPTCONN);
 }
 
 Next on_setsockopt(Simulation& simulation, Thread& thread) {
@@ -189,6 +195,8 @@ Next on_setsockopt(Simulation& simulation, Thread& thread) {
     socket->resets_on_close = value == bytes_of(linger{1, 0});
   if (option == std::pair<int, int>(SOL_SOCKET, SO_REUSEPORT))
     socket->shares_port = value != bytes_of(0);
+  if (option == std::pair<int, int>(SOL_SOCKET, SO_REUSEADDR))
+    socket->reuses_address = value != bytes_of(0);
   socket->options[option] = std::move(value);
   return answer(thread, 0);
 }

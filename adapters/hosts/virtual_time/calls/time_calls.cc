@@ -12,7 +12,8 @@ namespace {
 Next on_clock_gettime(Simulation& simulation, Thread& thread) {
   const std::optional<ClockKind> clock = kind_of_clock(thread.int_argument(0));
   if (!clock) throw CallError{EINVAL};
-  thread.put(thread.argument(1), to_timespec(simulation.read_clock(thread, *clock)));
+  const timespec time = to_timespec(simulation.read_clock(thread, *clock));
+  thread.write(thread.argument(1), &time, sizeof time);
   return answer(thread, 0);
 }
 
@@ -39,6 +40,7 @@ Next sleep_to_deadline(Simulation& simulation, Thread& thread, Word rest) {
 }
 
 Next on_nanosleep(Simulation& simulation, Thread& thread) {
+  if (thread.argument(0) == 0) throw CallError{EFAULT};
   wait_at_most(simulation, thread, timespec_at(thread, thread.argument(0)));
   return sleep_to_deadline(simulation, thread, thread.argument(1));
 }
@@ -46,6 +48,7 @@ Next on_nanosleep(Simulation& simulation, Thread& thread) {
 Next on_clock_nanosleep(Simulation& simulation, Thread& thread) {
   const std::optional<ClockKind> clock = kind_of_clock(thread.int_argument(0));
   if (!clock) throw CallError{EINVAL};
+  if (thread.argument(2) == 0) throw CallError{EFAULT};
   const std::optional<Nanos> time = timespec_at(thread, thread.argument(2));
   const bool is_absolute = (thread.int_argument(1) & TIMER_ABSTIME) != 0;
   is_absolute ? wait_until(thread, *clock, time) : wait_at_most(simulation, thread, time);

@@ -1,5 +1,4 @@
 // read, write and their relatives.
-#include <fcntl.h>
 #include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -87,6 +86,12 @@ int flags_of(const Thread& thread) {
   return number == SYS_recvmsg || number == SYS_sendmsg ? thread.int_argument(2) : 0;
 }
 
+/// Then a stream refuses it.
+bool has_offset(const Thread& thread) {
+  return (thread.number() == SYS_preadv2 || thread.number() == SYS_pwritev2) &&
+         thread.argument(3) != ~Word{0};
+}
+
 bool may_wait(const Thread& thread) {
   return (flags_of(thread) & MSG_DONTWAIT) == 0 && is_blocking(thread);
 }
@@ -142,12 +147,14 @@ Next on_read(Simulation& simulation, Thread& thread) {
   Call& call = *thread.call;
   const int file = call.file.get();
   const struct stat& status = call.status;
-  if (file < 0 || S_ISREG(status.st_mode) || S_ISDIR(status.st_mode)) return Next::kResume;
+  if (file < 0 || S_ISREG(status.st_mode) || S_ISDIR(status.st_mode) || has_offset(thread))
+    return Next::kResume;
   if (S_ISCHR(status.st_mode) &&
       (status.st_rdev == makedev(1, 8) || status.st_rdev == makedev(1, 9)))
     return read_random_device(thread);
   if (const std::optional<Next> next = read_timer_file(thread)) return *next;
   Socket* const socket = tcp_socket_of(simulation, call);
+  if (socket != nullptr && socket->state <= Socket::State::kListening) throw CallError{ENOTCONN};
   if (int unread = 0; socket != nullptr && socket->error != 0 && call.bytes_done == 0 &&
                       ::ioctl(file, FIONREAD, &unread) == 0 && unread == 0)
     throw CallError{std::exchange(socket->error, 0)};
@@ -174,7 +181,9 @@ Next send_by_tcp(Simulation& simulation, Thread& thread, Socket& socket, std::si
   if (!is_connected && socket.state != Socket::State::kConnecting) {
     if (call.bytes_done > 0) return answer_bytes_done(thread);
     if (socket.error != 0) throw CallError{std::exchange(socket.error, 0)};
-    return Next::kResume;  // the kernel fails it, and raises SIGPIPE
+    if ((flags_of(thread) & MSG_NOSIGNAL) == 0)
+      ::syscall(SYS_tgkill, thread.process->id, thread.id(), SIGPIPE);
+    throw CallError{EPIPE};
   }
   if (const std::size_t room = Network::room(socket); room > 0 && call.bytes_done < size) {
     std::string bytes = read(call.bytes_done, room);
@@ -189,22 +198,35 @@ Next send_by_tcp(Simulation& simulation, Thread& thread, Socket& socket, std::si
   return answer_bytes_done(thread);
 }
 
-// The real call would block half way, so it writes only what fits, and we write the rest. No other
-// thread can see the file's flag meanwhile.
+// The real call would block half way, so it writes only what fits, and we write the rest.
 Next write_in_parts(Simulation& simulation, Thread& thread, const Buffers& buffers) {
   Call& call = *thread.call;
-  const int file = call.file.get();
   const std::string rest = call.bytes_done == 0 ? "" : buffers.read(call.bytes_done, kChunkBytes);
-  const int flags = ::fcntl(file, F_GETFL);
-  ::fcntl(file, F_SETFL, flags | O_NONBLOCK);
-  const std::int64_t written =
-      rest.empty() ? thread.run(thread.number()) : ::write(file, rest.data(), rest.size());
-  ::fcntl(file, F_SETFL, flags);
+  const std::int64_t written = without_blocking(thread, [&] {
+    return rest.empty() ? thread.run(thread.number())
+                        : ::write(call.file.get(), rest.data(), rest.size());
+  });
   if (written < 0)
     return call.bytes_done == 0 ? answer(thread, written) : answer_bytes_done(thread);
   call.bytes_done += static_cast<std::size_t>(written);
   if (call.bytes_done == buffers.size()) return answer_bytes_done(thread);
   return await_file(simulation, thread, POLLOUT);
+}
+
+// The kernel moves the offset, so each try goes on where the last one ended.
+Next send_file_in_parts(Simulation& simulation, Thread& thread) {
+  Call& call = *thread.call;
+  if (!call.file.is_open() || !is_blocking(thread)) return Next::kResume;
+  while (call.bytes_done < thread.argument(3)) {
+    const std::int64_t sent = without_blocking(thread, [&] {
+      return thread.run(SYS_sendfile, {{3, thread.argument(3) - call.bytes_done}});
+    });
+    if (sent == -EAGAIN) return await_file(simulation, thread, POLLOUT);
+    if (sent < 0 && call.bytes_done == 0) return answer(thread, sent);
+    if (sent <= 0) break;
+    call.bytes_done += static_cast<std::size_t>(sent);
+  }
+  return answer_bytes_done(thread);
 }
 
 Next on_file_write(Simulation& simulation, Thread& thread) {
@@ -220,6 +242,7 @@ Next on_write(Simulation& simulation, Thread& thread) {
       simulation.log.add(host.number, simulation.now(), Buffers(thread).read(0, kChunkBytes));
     return on_file_write(simulation, thread);
   }
+  if (has_offset(thread)) return Next::kResume;
   if (Socket* const socket = tcp_socket_of(simulation, call)) {
     const Buffers buffers(thread);
     return send_by_tcp(
@@ -232,11 +255,10 @@ Next on_write(Simulation& simulation, Thread& thread) {
   return buffers.size() <= PIPE_BUF ? Next::kResume : write_in_parts(simulation, thread, buffers);
 }
 
-// Where it could block, it fails as for a file that cannot be mapped, and callers then copy.
 Next on_sendfile(Simulation& simulation, Thread& thread) {
   if (S_ISREG(thread.call->status.st_mode)) return on_file_write(simulation, thread);
   Socket* const socket = tcp_socket_of(simulation, *thread.call);
-  if (socket == nullptr) throw CallError{EINVAL};
+  if (socket == nullptr) return send_file_in_parts(simulation, thread);
   const FileDescriptor source = thread.process->copy_of(thread.int_argument(1));
   const Word place = thread.argument(2);
   const std::size_t size = thread.argument(3);
@@ -252,6 +274,7 @@ Next on_sendfile(Simulation& simulation, Thread& thread) {
   });
 }
 
+// It fails as for files that cannot be spliced, and callers then copy.
 Next on_splice(Simulation& /*simulation*/, Thread& thread) { return answer(thread, -EINVAL); }
 
 Next on_sendmmsg(Simulation& simulation, Thread& thread) {

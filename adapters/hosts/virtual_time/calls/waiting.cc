@@ -125,4 +125,13 @@ bool is_blocking(const Thread& thread) {
   return (::fcntl(thread.call->file.get(), F_GETFL) & O_NONBLOCK) == 0;
 }
 
+std::int64_t without_blocking(const Thread& thread, const std::function<std::int64_t()>& action) {
+  const int file = thread.call->file.get();
+  const int flags = ::fcntl(file, F_GETFL);
+  ::fcntl(file, F_SETFL, flags | O_NONBLOCK);
+  const std::int64_t result = action();
+  ::fcntl(file, F_SETFL, flags);
+  return result;
+}
+
 }  // namespace causalcheck::virtual_time

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <optional>
 
 #include "adapters/hosts/virtual_time/calls/call_table.h"
@@ -51,5 +52,8 @@ Next await_file(Simulation& simulation, Thread& thread, short events);
 
 /// Whether Call::file lacks O_NONBLOCK.
 [[nodiscard]] bool is_blocking(const Thread& thread);
+
+/// Returns `action()`, during which Call::file has that flag. No other thread can see that.
+std::int64_t without_blocking(const Thread& thread, const std::function<std::int64_t()>& action);
 
 }  // namespace causalcheck::virtual_time
