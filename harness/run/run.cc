@@ -77,6 +77,7 @@ void waive_all_but_integrity(Declaration& declared) {
 RunResult Runner::Parts::run(const Plan& plan, const History* recorded, Guide* guide) {
   if (remote_ != nullptr) {
     remote_run_ = remote_->run(plan, options_, [this] { ++progress_; });
+    remote_run_.result.reach = reach_;  // even if it was interrupted
     return remote_run_.result;
   }
   if (!suspensions_) return run_in_turn(plan, recorded, guide);

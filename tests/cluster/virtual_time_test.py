@@ -9,7 +9,7 @@ import socket
 import subprocess
 from pathlib import Path
 
-from tests.cluster.toy import HERE, ClusterTest
+from tests.cluster.toy import HERE, TOY, ClusterTest
 from tests.program import FIND_ONLY, SOURCE
 
 FEW_CALLS = "--vary none --events 240"
@@ -112,6 +112,21 @@ class Limits(VirtualTimeTest):
             script = f"import socket; socket.socket(socket.AF_UNIX).connect('{self.folder}/daemon')"
             self.sh(f'python3 -c "{script}"')
             self.assertIn("ConnectionRefusedError", self.sh(f'causalcheck virtual-time --keep {self.folder} -- python3 -c "{script}"', 4))
+
+    def test_the_data_are_not_on_the_device_that_servers_take_for_memory(self) -> None:
+        self.fuzz(self.table(setup="test $(stat -c %d {data}) != $(stat -c %d /dev/shm)", start_timeout="1s"), "--faults pause --seed 1")
+
+    def test_no_log_has_a_password(self) -> None:
+        backend = self.table(setup="for i in 1; do DB_PASSWORD=hunter-{ip}; echo $DB_PASSWORD; done", start="echo it is hunter-{ip}; " + TOY["start"])
+        self.fuzz(backend, f"--env TOY=no-fsync --faults power-loss --seed 1 --runs 5 {FIND_ONLY}", 1)
+        self.assertIn("it is ***", self.read("causalcheck-out/*/servers/merged.log"))
+        self.sh("! grep -r hunter-10 causalcheck-out/*/servers/{merged,simulation}.log")
+
+    def test_an_interrupted_campaign_is_unknown(self) -> None:
+        campaign = self.start(f"causalcheck fuzz {self.table()} --time 10m")
+        self.wait_until(lambda: "left" in self.read("said"))
+        campaign.send_signal(signal.SIGINT)
+        self.assertEqual(campaign.wait(), 130, self.read("said"))
 
     def test_nothing_outlives_kill_9(self) -> None:
         def nodes() -> bytes:

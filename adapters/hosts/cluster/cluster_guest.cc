@@ -7,6 +7,7 @@
 #include "adapters/hosts/cluster/guest_messages.h"
 #include "harness/campaign/artifacts.h"
 #include "harness/support/files/files.h"
+#include "harness/support/secrets.h"
 #include "harness/workload/plan/plan_file.h"
 
 namespace causalcheck {
@@ -52,6 +53,7 @@ std::vector<GuestReply::Log> logs_of(const ClusterBackend& cluster) {
   run.network_log = runner.network_log();
   if (const FaultTimeline* const timeline = runner.fault_timeline()) run.timeline = *timeline;
   reply.logs = logs_of(cluster);
+  reply.secrets = known_secrets();
   exit_with(reply);
 }
 

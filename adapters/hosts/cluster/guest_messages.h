@@ -37,6 +37,7 @@ struct GuestReply {
   ClusterFacts facts{};
   RemoteRun run{};
   std::vector<Log> logs{};
+  std::vector<std::string> secrets{};  // some are known only once placeholders have their values
 };
 
 [[nodiscard]] std::string to_bytes(const GuestRequest& request);

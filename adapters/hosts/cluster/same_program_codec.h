@@ -47,7 +47,7 @@ class Encoder {
       add(value.first);
       add(value.second);
     } else {
-      for_each_member(value, [this](const auto& member) { add(member); });
+      for_each_member(value, [this](const auto& member) { this->add(member); });
     }
   }
 
@@ -106,7 +106,7 @@ class Decoder {
       take(value.first);
       take(value.second);
     } else {
-      for_each_member(value, [this](auto& member) { take(member); });
+      for_each_member(value, [this](auto& member) { this->take(member); });
     }
   }
 

@@ -13,6 +13,7 @@
 #include "harness/run/inconclusive.h"
 #include "harness/run/interrupted.h"
 #include "harness/support/files/files.h"
+#include "harness/support/secrets.h"
 #include "harness/support/text/shell_word.h"
 #include "harness/workload/plan/plan_file.h"
 
@@ -113,6 +114,8 @@ RemoteRun SimulatedCluster::run(const Plan& plan, const RunnerOptions& options,
   } else {
     run = std::move(done.reply->run);
     logs_ = std::move(done.reply->logs);
+    for (const std::string& secret : done.reply->secrets)
+      learn_secrets("PASSWORD=" + shell_word(secret));
     run.other_lines = {fmt::format(R"({{"note":"virtual-time","digest":"{:016x}","ms":{}}})",
                                    outcome_.digest, outcome_.nanoseconds / 1'000'000)};
   }

@@ -90,8 +90,8 @@ std::vector<std::string> changes_between(const SimulationInputs& then,
   for (const auto& [name, hash] : then) {
     if (!now.contains(name)) others.push_back(name + " is not used any more");
   }
-  std::ranges::stable_partition(others,
-                                [](const std::string& one) { return one.starts_with("variable"); });
+  std::stable_partition(others.begin(), others.end(),
+                        [](const std::string& one) { return one.starts_with("variable"); });
   changes.insert(changes.end(), others.begin(), others.end());
   if (const std::size_t count = changes.size(); count > kChangesShown) {
     changes.resize(kChangesShown);

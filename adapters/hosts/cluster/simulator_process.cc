@@ -55,9 +55,10 @@ Result<void> run_simulator(std::vector<std::string> words, const SpawnOptions& s
                            const std::function<bool()>& goes_on) {
   using Clock = std::chrono::steady_clock;
   constexpr std::chrono::milliseconds kLookInterval{100};
+  const std::string program = words.front();
   const Result<std::unique_ptr<ChildProcess>> started =
       ChildProcess::start(std::move(words), streams);
-  if (!started) return started.error();
+  if (!started) return Error(ErrorCode::kUnavailable, program + ": " + started.error().text);
   // Counted, so that a suspension of this process is not.
   for (std::int64_t looks = 0; !(*started)->wait_until(Clock::now() + kLookInterval); ++looks) {
     const bool is_late = looks * kLookInterval > kRealTimeLimit;

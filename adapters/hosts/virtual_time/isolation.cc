@@ -116,14 +116,19 @@ std::set<dev_t> mount_file_systems(const std::set<std::string>& kept) {
   checked(::mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, nullptr),
           "mount /proc");
   std::set<dev_t> devices;
-  for (const std::string folder : kReplacedFolders) {
-    if (kept.contains(folder)) continue;
+  const auto replace = [&](const std::string& folder) {
     replace_folder(folder, kept);
     struct stat status {};
     checked(::stat(folder.c_str(), &status), "look at a tmpfs");
     devices.insert(status.st_dev);
+  };
+  for (const std::string folder : kReplacedFolders) {
+    // A cluster file that lies in /tmp itself may need anything there.
+    if (folder != "/tmp" || !kept.contains(folder)) replace(folder);
   }
+  // It needs a device of its own. MariaDB does not sync its log on that of /dev/shm.
   checked(::mkdir(kScratchFolder, 0700), "make a folder in /dev/shm");
+  replace(kScratchFolder);
   return devices;
 }
 

@@ -16,7 +16,9 @@ void add_virtual_time(CLI::App& program, Action& action) {
   const auto options = std::make_shared<virtual_time::SimulatorOptions>();
   CLI::App* command = program.add_subcommand("virtual-time", "Run a program in virtual time");
   command->group("");
-  command->add_option("command", options->command, "The program and its arguments, after --")
+  command
+      ->add_option("command", options->command,
+                   "The program and its arguments, after --. It runs in /")
       ->required()
       ->type_name("WORD");
   command->add_option("--seed", options->seed, "It chooses the schedule")->type_name("N");

@@ -196,7 +196,8 @@ void expire(Simulation& simulation, Process& process, Timer& timer, std::uint64_
   if (timer.signal == 0) return;
   // While its signal is pending, a timer only counts.
   Thread* const target = find_thread(simulation, timer.thread == 0 ? process.id : timer.thread);
-  if (timer.expirations > 0 && target != nullptr && (pending_signals(*target) & only(timer.signal)) != 0) {
+  if (timer.expirations > 0 && target != nullptr &&
+      (pending_signals(*target) & only(timer.signal)) != 0) {
     timer.expirations += count;
     return;
   }
