@@ -116,6 +116,13 @@ class Limits(VirtualTimeTest):
     def test_the_data_are_not_on_the_device_that_servers_take_for_memory(self) -> None:
         self.fuzz(self.table(setup="test $(stat -c %d {data}) != $(stat -c %d /dev/shm)", start_timeout="1s"), "--faults pause --seed 1")
 
+    def test_each_node_finds_its_own_address_among_the_devices(self) -> None:
+        self.needs(shutil.which("ip"), "ip")
+        self.write("device.py", "from fcntl import ioctl\nfrom socket import *\nSIOCGIFADDR = 0x8915\n"
+                                "print(inet_ntoa(ioctl(socket(type=SOCK_DGRAM), SIOCGIFADDR, b'lo:0' + bytes(36))[20:24]))\n")
+        by_netlink = "test $(ip -o -4 address | grep -o '10[.0-9]*/') = {ip}/"
+        self.fuzz(self.toy(simulate=True, setup=by_netlink + " && sleep 0.1 && test $(python3 -S device.py) = {ip}"), "--faults pause --seed 1")
+
     def test_no_log_has_a_password(self) -> None:
         backend = self.table(setup="for i in 1; do DB_PASSWORD=hunter-{ip}; echo $DB_PASSWORD; done", start="echo it is hunter-{ip}; " + TOY["start"])
         self.fuzz(backend, f"--env TOY=no-fsync --faults power-loss --seed 1 --runs 5 {FIND_ONLY}", 1)

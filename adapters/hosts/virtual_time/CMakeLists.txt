@@ -20,6 +20,7 @@ set(sources_of_x86
   file_statuses.h
   instructions.cc instructions.h
   isolation.cc isolation.h
+  loopback.cc loopback.h
   merged_log.h
   network.cc network.h
   processes.cc processes.h

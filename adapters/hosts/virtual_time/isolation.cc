@@ -2,14 +2,12 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <net/if.h>
-#include <netinet/in.h>
 #include <poll.h>
 #include <sched.h>
-#include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/un.h>
@@ -17,14 +15,11 @@
 #include <unistd.h>
 
 #include <csignal>
-#include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <string_view>
 
 #include "adapters/hosts/virtual_time/errors.h"
 #include "adapters/hosts/virtual_time/kept_inputs.h"
-#include "adapters/hosts/virtual_time/requests.h"
 #include "harness/support/files/file_descriptor.h"
 
 namespace causalcheck::virtual_time {
@@ -132,22 +127,6 @@ std::set<dev_t> mount_file_systems(const std::set<std::string>& kept) {
   return devices;
 }
 
-// Resolvers and servers look for an address beside 127.0.0.1. No TCP reaches this device.
-void set_up_loopback() {
-  const FileDescriptor socket(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
-  std::ofstream("/proc/sys/net/ipv6/conf/all/disable_ipv6") << 1;
-  ifreq request{};
-  std::string_view("lo").copy(request.ifr_name, IFNAMSIZ);
-  request.ifr_flags = IFF_UP;
-  checked(::ioctl(socket.get(), SIOCSIFFLAGS, &request), "set up the loopback device");
-  std::string_view("lo:0").copy(request.ifr_name, IFNAMSIZ);
-  const sockaddr_in address{AF_INET, 0, {htonl(address_of_host(kClientHost))}, {}};
-  std::memcpy(&request.ifr_addr, &address, sizeof address);
-  checked(::ioctl(socket.get(), SIOCSIFADDR, &request), "set up the loopback device");
-  constexpr std::string_view kName = "localhost";
-  checked(::sethostname(kName.data(), kName.size()), "set the host name");
-}
-
 }  // namespace
 
 std::set<dev_t> isolate(const SimulatorOptions& options) {
@@ -155,7 +134,8 @@ std::set<dev_t> isolate(const SimulatorOptions& options) {
   enter_namespaces();
   become_process_one(options.parent);
   std::set<dev_t> devices = mount_file_systems(options.kept_paths);
-  set_up_loopback();
+  constexpr std::string_view kName = "localhost";
+  checked(::sethostname(kName.data(), kName.size()), "set the host name");
   // We hold a descriptor for each connection, and for each file that a thread waits for.
   rlimit files{};
   ::getrlimit(RLIMIT_NOFILE, &files);

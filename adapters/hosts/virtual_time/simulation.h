@@ -15,6 +15,7 @@
 #include "adapters/hosts/virtual_time/chance.h"
 #include "adapters/hosts/virtual_time/clock.h"
 #include "adapters/hosts/virtual_time/file_statuses.h"
+#include "adapters/hosts/virtual_time/loopback.h"
 #include "adapters/hosts/virtual_time/merged_log.h"
 #include "adapters/hosts/virtual_time/network.h"
 #include "adapters/hosts/virtual_time/requests.h"
@@ -145,6 +146,7 @@ struct Simulation {
   Digest digest{};
   SharedPage page{};
   Network network{timeline, digest, Random(seed, kNetworkStream), tuning.latency};
+  Loopback loopback{};
   MergedLog log{};
   std::map<int, Host> hosts{};
   std::list<Process> processes{};

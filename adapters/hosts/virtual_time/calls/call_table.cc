@@ -37,17 +37,26 @@ const TrappedCalls& all_calls() {
   return kAll;
 }
 
+bool is_trapped_by(const TrappedCall& row, const Thread& thread) {
+  const auto& condition = row.condition;
+  return !condition ||
+         condition->is_equal == ((thread.argument(static_cast<int>(condition->argument)) &
+                                  condition->mask) == condition->value);
+}
+
 /// One that only a watcher traps just runs.
-const TrappedCall& row_of(long number) {
+const TrappedCall& row_of(const Thread& thread) {
   static const TrappedCall kOther{0, [](Simulation&, Thread&) { return Next::kResume; },
                                   Cost::kFree};
-  static const std::unordered_map<long, const TrappedCall*> kByNumber = [] {
-    std::unordered_map<long, const TrappedCall*> rows;
-    for (const TrappedCall& row : all_calls()) rows[row.number] = &row;
+  static const std::unordered_multimap<long, const TrappedCall*> kByNumber = [] {
+    std::unordered_multimap<long, const TrappedCall*> rows;
+    for (const TrappedCall& row : all_calls()) rows.emplace(row.number, &row);
     return rows;
   }();
-  const auto found = kByNumber.find(number);
-  return found == kByNumber.end() ? kOther : *found->second;
+  for (auto [row, end] = kByNumber.equal_range(thread.number()); row != end; ++row) {
+    if (is_trapped_by(*row->second, thread)) return *row->second;
+  }
+  return kOther;
 }
 
 std::vector<sock_filter> call_filter() {
@@ -103,7 +112,7 @@ bool install_call_filter() {
 bool begin_call(Thread& thread) {
   thread.begin_call();
   Call& call = thread.call.emplace();
-  const Cost cost = row_of(thread.number()).cost;
+  const Cost cost = row_of(thread).cost;
   copy_file_of_call(thread, cost);
   if (is_for_watcher(thread)) call.watch = Call::Watch::kWanted;
   if (cost == Cost::kFree || (cost == Cost::kRead && S_ISREG(call.status.st_mode))) return false;
@@ -112,7 +121,7 @@ bool begin_call(Thread& thread) {
 }
 
 Next attempt_call(Simulation& simulation, Thread& thread) {
-  const TrappedCall& row = row_of(thread.number());
+  const TrappedCall& row = row_of(thread);
   Call& call = *thread.call;
   // A sync has done nothing until its time is over, so a crash may come first.
   if (const bool syncs = row.number == SYS_fsync || row.number == SYS_fdatasync;

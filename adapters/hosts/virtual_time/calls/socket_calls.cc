@@ -2,6 +2,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/un.h>
@@ -233,11 +234,18 @@ Next on_getsockopt(Simulation& simulation, Thread& thread) {
   return answer(thread, 0);
 }
 
+Next on_device_request(Simulation& simulation, Thread& thread) {
+  simulation.loopback.show_address_of(thread.host().number);
+  return Next::kResume;
+}
+
 }  // namespace
 
 TrappedCalls socket_calls() {
   using enum TrappedCall::Cost;
-  return {{SYS_socket, on_socket},
+  constexpr TrappedCall::Condition kOfDevice{.argument = 1, .value = SIOCGIFNAME, .mask = 0xFFF0};
+  return {{SYS_ioctl, on_device_request, kFree, kOfDevice},
+          {SYS_socket, on_socket},
           {SYS_bind, on_bind, kOnFile},
           {SYS_listen, on_listen, kOnFile},
           {SYS_connect, on_connect, kOnFile},

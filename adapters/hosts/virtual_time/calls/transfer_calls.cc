@@ -137,10 +137,10 @@ Next receive_all(Simulation& simulation, Thread& thread) {
   return answer_bytes_done(thread);
 }
 
-bool is_stream(int socket) {
-  int type = 0;
-  socklen_t size = sizeof type;
-  return ::getsockopt(socket, SOL_SOCKET, SO_TYPE, &type, &size) == 0 && type == SOCK_STREAM;
+bool has_option(int socket, int name, int wanted) {
+  int value = 0;
+  socklen_t size = sizeof value;
+  return ::getsockopt(socket, SOL_SOCKET, name, &value, &size) == 0 && value == wanted;
 }
 
 Next on_read(Simulation& simulation, Thread& thread) {
@@ -159,7 +159,8 @@ Next on_read(Simulation& simulation, Thread& thread) {
                       ::ioctl(file, FIONREAD, &unread) == 0 && unread == 0)
     throw CallError{std::exchange(socket->error, 0)};
   if (may_wait(thread) && (thread.number() != SYS_read || thread.argument(2) > 0)) {
-    if ((flags_of(thread) & (MSG_WAITALL | MSG_PEEK)) == MSG_WAITALL && is_stream(file))
+    if ((flags_of(thread) & (MSG_WAITALL | MSG_PEEK)) == MSG_WAITALL &&
+        has_option(file, SO_TYPE, SOCK_STREAM))
       return receive_all(simulation, thread);
     if (!is_ready(file, POLLIN) && !has_signal_to_read(thread, file))
       return await_file(simulation, thread, POLLIN);
@@ -249,6 +250,9 @@ Next on_write(Simulation& simulation, Thread& thread) {
         simulation, thread, *socket, buffers.size(),
         [&](std::size_t from, std::size_t most) { return buffers.read(from, most); });
   }
+  if (S_ISSOCK(call.status.st_mode) && !simulation.loopback.shows(thread.host().number) &&
+      has_option(call.file.get(), SO_DOMAIN, AF_NETLINK))
+    simulation.loopback.show_address_of(thread.host().number);
   if (!call.file.is_open() || !may_wait(thread)) return Next::kResume;
   if (!is_ready(call.file.get(), POLLOUT)) return await_file(simulation, thread, POLLOUT);
   const Buffers buffers(thread);
