@@ -41,6 +41,34 @@ TEST(LostWriteGuesses, PutDuringAnEarlierPartitionOfTheLeader) {
   EXPECT_TRUE(calls[1].reconnects);
 }
 
+TEST(StaleReadGuess, ReadsOnNewConnectionsAfterEachPutOfItsFault) {
+  using enum LongFault::Target;
+  Plan plan;
+  set_long_faults({{.kind = "crash", .target = kAll, .length_ms = 250, .in_sequence = true},
+                   {.kind = "partition", .target = kLeader, .length_ms = 800, .in_sequence = true}},
+                  plan);
+  CallScript script;
+  for (int i = 0; i < 20; ++i) {
+    script.push_back(
+        {.verb = Verb::kInvoke,
+         .invocation = {ApiVerb::kPut, {}, Datum::of_list({"b", fmt::format("v{}", i / 2)})}});
+  }
+  script.push_back({.verb = Verb::kInvoke,
+                    .client = "D",
+                    .due_ms = 300,
+                    .invocation = {ApiVerb::kGet, {}, Datum::of_list({"a"})},
+                    .is_involved = true,
+                    .due_fault = 1});
+
+  const auto [one, calls] = with_fewer_long_faults(plan, script).at(0);
+  EXPECT_EQ(one.faults, std::vector<std::string>{"partition"});
+  ASSERT_EQ(calls.size(), 13U);
+  EXPECT_EQ(calls[0].due_ms, 0U);
+  EXPECT_EQ(calls[5].due_ms, 400U);
+  EXPECT_EQ(calls[5].invocation.arguments, Datum::of_list({"a", "v2"}));
+  EXPECT_TRUE(calls[8].reconnects && calls[8].client == "D");
+}
+
 TEST(RacingGuesses, IncludeTheRaceOnTheMisreadKeyAlone) {
   CallScript script;
   const auto add = [&](const std::string& client, Verb verb, const std::string& key, Position start,

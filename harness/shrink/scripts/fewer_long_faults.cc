@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -151,6 +152,38 @@ std::vector<PlanAndScript> lost_write_guesses(const Plan& plan, const CallScript
   return guesses;
 }
 
+/// For a get that went wrong during a fault: a put before that fault, and then rounds of a put and
+/// of gets on new connections. One round may come after the failover, and reach the old leader.
+std::optional<PlanAndScript> stale_read_guess(const Plan& plan, const CallScript& script) {
+  constexpr std::uint32_t kRounds = 3;
+  constexpr std::size_t kGetsOfARound = 3;
+  const auto get =
+      std::find_if(script.rbegin(), script.rend(), std::mem_fn(&ScriptEntry::is_involved));
+  if (get == script.rend() || get->invocation.verb != ApiVerb::kGet || get->due_ms == 0)
+    return std::nullopt;
+  const std::uint32_t length = long_faults_of(plan).at(get->due_fault).length_ms;
+  CallScript calls;
+  std::vector<Datum> values;
+  for (const ScriptEntry& put : script) {
+    if (put.invocation.verb != ApiVerb::kPut || values.size() > kRounds) continue;
+    const Datum& value = put.invocation.arguments.at(1);
+    if (std::ranges::count(values, value) > 0) continue;
+    const auto round = static_cast<std::uint32_t>(values.size());
+    values.push_back(value);
+    ScriptEntry entry{.verb = Verb::kInvoke, .client = put.client, .invocation = put.invocation};
+    entry.invocation.arguments = Datum::of_list({get->invocation.arguments.at(0), value});
+    entry.due_ms = length * round / (kRounds + 1);
+    entry.due_fault = round == 0 ? 0 : get->due_fault;
+    calls.push_back(entry);
+    entry.client = get->client;
+    entry.invocation = get->invocation;
+    entry.reconnects = true;
+    if (round > 0) calls.insert(calls.end(), kGetsOfARound, entry);
+  }
+  if (values.size() <= kRounds || calls.size() >= script.size()) return std::nullopt;
+  return with_only({get->due_fault}, plan, as_they_stand(calls));
+}
+
 }  // namespace
 
 std::vector<PlanAndScript> with_fewer_long_faults(const Plan& plan, const CallScript& script) {
@@ -174,6 +207,9 @@ std::vector<PlanAndScript> with_fewer_long_faults(const Plan& plan, const CallSc
     add(std::move(others));
   }
   std::vector<PlanAndScript> all = lost_write_guesses(plan, script, order);
+  // Its own fault may also have lost the write, which is the shorter failure.
+  if (const std::optional<PlanAndScript> stale = stale_read_guess(plan, script))
+    all.insert(all.begin() + (all.empty() ? 0 : 1), *stale);
   if (std::ranges::any_of(script, &ScriptEntry::is_bulk)) {
     all.push_back({plan, sublist(script, [](const ScriptEntry& entry) {
                      return !entry.is_bulk || entry.is_involved;

@@ -18,6 +18,7 @@
 #include "harness/faults/fault_powers.h"
 #include "harness/faults/file_system_choice.h"
 #include "harness/faults/long_fault_options.h"
+#include "harness/run/remote_run.h"
 #include "harness/run/schedule/steady_runtime.h"
 #include "harness/store/offers_api.h"
 #include "harness/store/owns_cluster.h"
@@ -147,9 +148,10 @@ Attempt<void> use_faults(const FuzzArguments& a, Backend& backend, CampaignOptio
   }
   if (!options.plan.long_faults.in_sequence) return {};
   if (a.shrink_time.empty() && options.shrink) {
-    options.shrink = {.runs_max = options.shrink->runs_max,
-                      .time = std::chrono::minutes(1),
-                      .candidates_least = 8};
+    options.shrink->time = std::chrono::minutes(1);
+    options.shrink->candidates_least = 8;
+    // In real time a small gain may be luck, and is not worth another minute.
+    if (dynamic_cast<const RunsRemotely*>(&backend) == nullptr) options.shrink->time_max.reset();
   }
   if (!a.events_given) options.plan.events = events_of_sequence(*long_faults);
   return {};
