@@ -75,6 +75,12 @@ FaultNumbers by_suspicion(std::uint32_t count, const CallScript& script) {
   return order;
 }
 
+/// Of a table, and on no handle.
+bool is_plain_call(const ScriptEntry& entry, ApiVerb verb) {
+  return entry.is(Verb::kInvoke) && entry.invocation.verb == verb &&
+         !entry.invocation.on.is_number();
+}
+
 /// `put` without its faults, and a read of its key after the long faults. `script` has that put.
 CallScript with_final_read(ScriptEntry put, const CallScript& script) {
   put.reconnects = put.is_bulk = false;
@@ -82,9 +88,8 @@ CallScript with_final_read(ScriptEntry put, const CallScript& script) {
     return as_they_stand(
         {put, {.kind = ScriptEntry::Kind::kFinalRead, .steps = {{.key = put.steps[0].key}}}});
   }
-  const auto get = std::ranges::find_if(script, [](const ScriptEntry& entry) {
-    return entry.invocation.verb == ApiVerb::kGet && !entry.invocation.on.is_number();
-  });
+  const auto get = std::ranges::find_if(
+      script, [](const ScriptEntry& entry) { return is_plain_call(entry, ApiVerb::kGet); });
   if (get == script.end()) return script;
   put.faults.clear();
   put.start = put.end = 0;
@@ -159,20 +164,21 @@ std::optional<PlanAndScript> stale_read_guess(const Plan& plan, const CallScript
   constexpr std::size_t kGetsOfARound = 3;
   const auto get =
       std::find_if(script.rbegin(), script.rend(), std::mem_fn(&ScriptEntry::is_involved));
-  if (get == script.rend() || get->invocation.verb != ApiVerb::kGet || get->due_ms == 0)
+  const std::vector<LongFault> faults = long_faults_of(plan);
+  if (get == script.rend() || !is_plain_call(*get, ApiVerb::kGet) || get->due_ms == 0 ||
+      get->due_fault >= faults.size())
     return std::nullopt;
-  const std::uint32_t length = long_faults_of(plan).at(get->due_fault).length_ms;
   CallScript calls;
   std::vector<Datum> values;
   for (const ScriptEntry& put : script) {
-    if (put.invocation.verb != ApiVerb::kPut || values.size() > kRounds) continue;
+    if (!is_plain_call(put, ApiVerb::kPut) || values.size() > kRounds) continue;
     const Datum& value = put.invocation.arguments.at(1);
     if (std::ranges::count(values, value) > 0) continue;
     const auto round = static_cast<std::uint32_t>(values.size());
     values.push_back(value);
     ScriptEntry entry{.verb = Verb::kInvoke, .client = put.client, .invocation = put.invocation};
     entry.invocation.arguments = Datum::of_list({get->invocation.arguments.at(0), value});
-    entry.due_ms = length * round / (kRounds + 1);
+    entry.due_ms = faults[get->due_fault].length_ms * round / (kRounds + 1);
     entry.due_fault = round == 0 ? 0 : get->due_fault;
     calls.push_back(entry);
     entry.client = get->client;
