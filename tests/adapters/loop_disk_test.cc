@@ -5,8 +5,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <poll.h>
+#include <sched.h>
 #include <signal.h>
 #include <spawn.h>
+#include <sys/mount.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -18,6 +20,7 @@
 #include <iterator>
 #include <string>
 #include <string_view>
+#include <thread>
 #include <vector>
 
 #include "tests/adapters/loop_disk_here.h"
@@ -112,6 +115,22 @@ TEST(LoopDisk, DoesNotComeBackWhileSomebodyUsesIt) {
   EXPECT_TRUE(disk->restore_power().has_error());
   ::close(held);
   EXPECT_TRUE(disk->restore_power().has_value());
+}
+
+TEST(LoopDisk, ComesBackWhileAnotherMountNamespaceHasACopy) {
+  NEEDS_A_LOOP_DISK();
+  const auto disk = LoopDisk::make().value();
+  int other = -1;
+  std::thread([&other] {
+    if (::unshare(CLONE_NEWNS) == 0 &&
+        ::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0)
+      other = ::open("/proc/thread-self/ns/mnt", O_RDONLY | O_CLOEXEC);
+  }).join();
+  ASSERT_GE(other, 0);
+  EXPECT_TRUE(disk->lose_power().has_value());
+  write(disk->folder() / "after", "works again", Sync::kYes);
+  EXPECT_EQ(content_of(disk->folder() / "after"), "works again");
+  ::close(other);
 }
 
 // The whole harness is killed while it fuzzes a store on such a disk.

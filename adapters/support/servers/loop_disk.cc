@@ -180,6 +180,10 @@ Result<void> LoopDisk::unmount() {
     ::poll(nullptr, 0, kPauseMs);
   }
   mounted_ = false;
+  // A mount namespace that was made meanwhile has a copy, and the next mount would get the file
+  // system that is shut down. The copies go with their mount point.
+  if (::rmdir(mount_.c_str()) != 0 || ::mkdir(mount_.c_str(), 0755) != 0)
+    return failed(mount_.string(), errno);
   return {};
 }
 
