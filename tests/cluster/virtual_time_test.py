@@ -52,7 +52,7 @@ class Replays(VirtualTimeTest):
 
     def test_a_run_that_does_not_repeat_keeps_its_verdict_and_says_so(self) -> None:
         backend = self.table(setup="echo 1 >>starts; sleep $(wc -l <starts)")
-        said = self.fuzz(backend, "--env TOY=no-fsync --faults power-loss --seed 1 --runs 5 --shrink-time 0 --confirm-time 8s", 1)
+        said = self.fuzz(backend, "--env TOY=no-fsync --faults power-loss --seed 1 --runs 5 --shrink-time 0 --confirm-time 10m", 1)
         self.assertIn("its replay is not exact", said)
 
     def test_sentinel_repeats_for_another_user_elsewhere_on_busy_cores(self) -> None:
