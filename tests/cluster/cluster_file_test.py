@@ -125,6 +125,10 @@ class Faults(ClusterTest):
         self.assertRegex(self.sh(f"{fuzz} --runs 20 --env TOY=no-fsync", 1), "power-loss of n1.*n1: .*log")
         self.assertRegex(self.sh(f"{fuzz} --runs 2"), "long faults +([6-9]|10), ")
 
+    def test_a_server_that_does_not_sync_in_shared_memory_is_not_accused(self) -> None:
+        toy = self.toy(nodes=1, start="test $(stat -c %d {data}) != $(stat -c %d /dev/shm) || export TOY=no-fsync; " + TOY["start"])
+        self.sh(f"causalcheck fuzz {toy} --faults power-loss --seed 1 {QUICK} --runs 2", TMPDIR="/dev/shm")
+
     def test_etcd_holds_through_failovers(self) -> None:
         self.needs_namespaces()
         self.needs(shutil.which("etcd"), "etcd")

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <filesystem>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -14,8 +15,9 @@ namespace causalcheck {
 /// or this process, ends in whatever way. So it has to outlive what runs in it. Move-only.
 class ServerFolder {
  public:
-  /// Makes `causalcheck-<purpose>-XXXXXX`. Errors: kUnavailable.
-  [[nodiscard]] static Result<ServerFolder> make(std::string_view purpose);
+  /// Makes `causalcheck-<purpose>-XXXXXX`, in `place` if there is one. Errors: kUnavailable.
+  [[nodiscard]] static Result<ServerFolder> make(std::string_view purpose,
+                                                 const std::filesystem::path& place = {});
 
   [[nodiscard]] const std::string& path() const { return path_; }
 

@@ -167,10 +167,12 @@ Result<void> Supervisor::forget_mount(const std::filesystem::path& path) {
   return {};
 }
 
-Result<std::string> Supervisor::make_folder(std::string_view purpose) {
+Result<std::string> Supervisor::make_folder(std::string_view purpose,
+                                            const std::filesystem::path& place) {
   std::error_code error;
-  const std::filesystem::path pattern =
+  std::filesystem::path pattern =
       std::filesystem::absolute(temporary_folder_pattern(purpose), error);
+  if (!place.empty()) pattern = place / pattern.filename();
   Result<std::string> made = ask("folder " + pattern.string());
   if (made.has_value()) return made;
   return Error(ErrorCode::kUnavailable, fmt::format("cannot make the temporary folder {}: {}",

@@ -45,8 +45,9 @@ class Supervisor {
   /// It was unmounted.
   [[nodiscard]] Result<void> forget_mount(const std::filesystem::path& path);
   /// Makes `causalcheck-<purpose>-XXXXXX` below $TMPDIR or /tmp, which goes at the end with all
-  /// that is in it, after the server and the mounts. Its absolute path.
-  [[nodiscard]] Result<std::string> make_folder(std::string_view purpose);
+  /// that is in it, after the server and the mounts. Its absolute path. With `place` it is there.
+  [[nodiscard]] Result<std::string> make_folder(std::string_view purpose,
+                                                const std::filesystem::path& place = {});
 
  private:
   Supervisor(int socket, std::unique_ptr<ChildProcess> process);
