@@ -159,7 +159,8 @@ class ClusterBackend : public Backend,
   [[nodiscard]] Result<void> shut_down(const std::string& node);
   [[nodiscard]] Result<void> restart_in_turn(const Outage& outage);
   [[nodiscard]] Result<void> slow_disks(const Outage& outage, bool are_slow);
-  [[nodiscard]] Result<void> change_links_or_clocks(const Outage& outage, bool begins);
+  [[nodiscard]] Result<void> spoil_links_or_clocks(const Outage& outage);
+  [[nodiscard]] Result<void> mend_links_or_clocks(const Outage& outage);
   void note_in_log(const Outage& outage, bool begins) const;
   [[nodiscard]] Result<void> cut_power(const Outage& outage);
   [[nodiscard]] Result<void> restart(const Outage& outage);

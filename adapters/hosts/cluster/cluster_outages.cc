@@ -79,7 +79,7 @@ std::string ClusterBackend::last_losses() const {
 Result<void> ClusterBackend::begin_outage(const Outage& outage) {
   disturbed_ = has_had_fault_ = true;
   note_in_log(outage, true);
-  if (kFaultsOfVirtualTime.contains(outage.kind)) return change_links_or_clocks(outage, true);
+  if (kFaultsOfVirtualTime.contains(outage.kind)) return spoil_links_or_clocks(outage);
   if (outage.kind == FaultKind::kPartition) return nodes_->cut(links_of(outage));
   if (outage.kind == FaultKind::kIoError) return fail_file_calls(outage);
   if (outage.kind == FaultKind::kUpgrade) return upgrade_in_turn(outage);
@@ -94,7 +94,7 @@ Result<void> ClusterBackend::begin_outage(const Outage& outage) {
 
 Result<void> ClusterBackend::end_outage(const Outage& outage) {
   note_in_log(outage, false);
-  if (kFaultsOfVirtualTime.contains(outage.kind)) return change_links_or_clocks(outage, false);
+  if (kFaultsOfVirtualTime.contains(outage.kind)) return mend_links_or_clocks(outage);
   if (outage.kind == FaultKind::kPartition) return nodes_->heal(links_of(outage));
   if (outage.kind == FaultKind::kIoError) return heal_disks(outage);
   if (outage.kind == FaultKind::kUpgrade) return {};

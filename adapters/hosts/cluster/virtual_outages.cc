@@ -54,22 +54,29 @@ void ClusterBackend::note_in_log(const Outage& outage, bool begins) const {
                                         fmt::join(outage.nodes, ","), begins ? "begins" : "ends"));
 }
 
-Result<void> ClusterBackend::change_links_or_clocks(const Outage& outage, bool begins) {
-  std::string done;
+Result<void> ClusterBackend::spoil_links_or_clocks(const Outage& outage) {
+  const Time failover = facts_.traits.failover;
+  std::vector<std::string> done;
   for (const std::string& node : outage.nodes) {
-    const auto links = links_of(of_one(FaultKind::kPartition, node));
-    const int host = VirtualNetwork::host_of(index_of(node));
-    const bool is_of_links = outage.kind == FaultKind::kBadLink;
-    if (!begins && is_of_links) VirtualNetwork::ask_for(links, Request::kMendLink);
-    if (!begins && !is_of_links) ask(Request::kMendClock, host);
-    if (!begins) continue;
-    const Time failover = facts_.traits.failover;
-    done += fmt::format("{}{}: {}", done.empty() ? "" : "; ", node,
-                        is_of_links ? spoil_links(links, failover, *outage.runtime)
-                                    : spoil_clock(host, failover, *outage.runtime));
+    done.push_back(
+        node + ": " +
+        (outage.kind == FaultKind::kBadLink
+             ? spoil_links(links_of(of_one(FaultKind::kPartition, node)), failover, *outage.runtime)
+             : spoil_clock(VirtualNetwork::host_of(index_of(node)), failover, *outage.runtime)));
   }
   const std::lock_guard lock(mutex_);
-  if (begins) losses_ = std::move(done);
+  losses_ = fmt::to_string(fmt::join(done, "; "));
+  return {};
+}
+
+Result<void> ClusterBackend::mend_links_or_clocks(const Outage& outage) {
+  for (const std::string& node : outage.nodes) {
+    if (outage.kind == FaultKind::kBadLink) {
+      VirtualNetwork::ask_for(links_of(of_one(FaultKind::kPartition, node)), Request::kMendLink);
+    } else {
+      ask(Request::kMendClock, VirtualNetwork::host_of(index_of(node)));
+    }
+  }
   return {};
 }
 
