@@ -39,10 +39,7 @@ std::optional<FaultSet> profile_of(std::string_view word, const FaultPowers& pow
   if (word == "none" || word == "default") return FaultSet();
   if (word == "light") return kLight & can_undergo(powers);
   if (word != "heavy") return std::nullopt;
-  FaultSet heavy = can_undergo(powers);
-  heavy.erase(FaultKind::kStaleList);  // S3 has not done that since 2020
-  heavy.erase(FaultKind::kCorruption);
-  heavy.erase(FaultKind::kBadClock);  // a lease may rely on clocks
+  FaultSet heavy = can_undergo(powers) - kFaultsOnRequest;
   // S3 applies a request once. Only a client library or a proxy that retries it doubles it.
   if (powers.simulation != nullptr) heavy.erase(FaultKind::kDuplicate);
   return heavy;

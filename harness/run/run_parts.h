@@ -105,7 +105,7 @@ class Runner::Parts {
   OwnsFolder* const folder_ = powers_.folder;
   DiskFaults* const disk_ = folder_ == nullptr ? nullptr : folder_->disk_faults();
   OwnsCluster* const cluster_ = dynamic_cast<OwnsCluster*>(&user_backend_);
-  RunsRemotely* const remote_ = dynamic_cast<RunsRemotely*>(&user_backend_);
+  RunsRemotely* const remote_ = powers_.remote;
   const HasBlindSpots* const blind_ =
       folder_ != nullptr ? folder_ : dynamic_cast<const HasBlindSpots*>(&user_backend_);
   Simulated* const simulation_ = powers_.simulation;

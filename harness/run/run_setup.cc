@@ -7,7 +7,6 @@
 
 #include "harness/faults/fails_over.h"
 #include "harness/faults/fault_powers.h"
-#include "harness/run/remote_run.h"
 #include "harness/store/speaks_exec.h"
 #include "harness/workload/plan/long_fault.h"
 
@@ -37,7 +36,7 @@ TestReach reach_of(Backend& backend) {
   if (reach.has_network) reach.cuts_clients_only = reach.faults_above_adapter = false;
   reach.owns_folder = powers.folder != nullptr;
   reach.simulated = powers.simulation != nullptr;
-  reach.has_seeded_threads = dynamic_cast<RunsRemotely*>(&backend) != nullptr;
+  reach.has_seeded_threads = powers.remote != nullptr;
   reach.on_threads = powers.declared.execution == Execution::kThreads;
   reach.fails_over = powers.failover != nullptr &&
                      !powers.failover->failover_traits().kinds.empty() &&

@@ -19,6 +19,7 @@ class PrefixesKeys;
 class Proxied;
 class ReadsWholeLogs;
 class ReportsCrashes;
+class RunsRemotely;
 class Simulated;
 class StoreBacked;
 
@@ -47,6 +48,7 @@ struct FaultPowers {
   OffersApi* api = nullptr;
   /// If not empty, why this machine cannot watch the files of a cluster.
   std::string no_disk_faults{};
+  RunsRemotely* remote = nullptr;
 };
 
 /// A backend whose capabilities depend on its settings, or on what it wraps.

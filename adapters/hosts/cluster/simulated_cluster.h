@@ -27,6 +27,11 @@ class SimulatedCluster final : public ClusterBackend, public RunsRemotely {
   [[nodiscard]] std::optional<std::vector<std::string>> changes_since(
       const std::string& folder) const override;
 
+  [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override {
+    own.remote = this;
+    return ClusterBackend::fault_powers(std::move(own));
+  }
+
   /// Those of the last run, and two more: all of them merged, and the inputs of the simulation.
   [[nodiscard]] std::vector<ServerLog> server_logs() const override;
   [[nodiscard]] bool allows_copies() const override { return true; }

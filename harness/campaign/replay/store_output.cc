@@ -11,7 +11,6 @@
 
 #include "checker/model/table_offer.h"
 #include "harness/report/html_report.h"
-#include "harness/run/remote_run.h"
 #include "harness/run/run_again.h"
 #include "harness/shrink/replay/classes.h"
 #include "harness/store/backend_powers.h"
@@ -135,11 +134,9 @@ bool prints_in_this_process(Backend& backend) {
 void add_store_output(Backend& backend, const Report& report,
                       const std::function<RunResult()>& run_again, History& history) {
   const bool is_here = prints_in_this_process(backend);
-  if (history.api_calls.empty() || adapter_is_debugged ||
-      dynamic_cast<RunsRemotely*>(&backend) != nullptr)
-    return;
-  // A store in C++ may have printed into a buffer. Any other has printed by now, or never does.
   const FaultPowers powers = powers_of(backend);
+  if (history.api_calls.empty() || adapter_is_debugged || powers.remote != nullptr) return;
+  // A store in C++ may have printed into a buffer. Any other has printed by now, or never does.
   const bool may_buffer =
       powers.folder != nullptr ||
       (powers.api != nullptr && TableOffer(powers.api->api_offer()).is_in_memory);

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "checker/model/table_offer.h"
-#include "harness/run/remote_run.h"
 #include "harness/shrink/replay/classes.h"
 #include "harness/shrink/scripts/variations.h"
 #include "harness/store/backend_powers.h"
@@ -62,7 +61,7 @@ VariedReplays replay_variations(const Plan& plan, const std::set<std::string>& c
   const FaultPowers powers = powers_of(backend);
   const auto network = offer_among(powers).network;
   VariedReplays replays;
-  const bool is_seeded = dynamic_cast<RunsRemotely*>(&backend) != nullptr;
+  const bool is_seeded = powers.remote != nullptr;
   if (!is_seeded && (plan.script.empty() ||
                      (!network && powers.folder == nullptr && powers.simulation == nullptr)))
     return replays;

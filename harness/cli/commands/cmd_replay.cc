@@ -171,7 +171,7 @@ ExitCode run_replay(const ReplayArguments& a) {
   if (!lost_options->empty()) complain(*lost_options);
   const auto* owner = powers_of(**backend).servers;
   Simulated* const simulation = powers_of(**backend).simulation;
-  const auto* const remote = dynamic_cast<const RunsRemotely*>(backend->get());
+  const RunsRemotely* const remote = powers_of(**backend).remote;
   if (simulation != nullptr) {
     simulation->trace();
   } else if (a.debug && remote != nullptr) {

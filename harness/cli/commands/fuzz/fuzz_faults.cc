@@ -18,7 +18,6 @@
 #include "harness/faults/fault_powers.h"
 #include "harness/faults/file_system_choice.h"
 #include "harness/faults/long_fault_options.h"
-#include "harness/run/remote_run.h"
 #include "harness/run/schedule/steady_runtime.h"
 #include "harness/store/offers_api.h"
 #include "harness/store/owns_cluster.h"
@@ -45,7 +44,7 @@ bool has_one_long_fault(const FuzzArguments& a) {
 FaultSet default_of_cluster(const CampaignOptions& options, const FaultPowers& powers) {
   constexpr FaultSet kOfRequests{FaultKind::kDelay, FaultKind::kReset, FaultKind::kTruncate};
   const bool is_untargeted = options.runs && (options.runs == 1 || options.shards > 1);
-  return (powers.failover->failover_traits().kinds - FaultSet{FaultKind::kBadClock}) |
+  return (powers.failover->failover_traits().kinds - kFaultsOnRequest) |
          (powers.proxied == nullptr || is_untargeted ? FaultSet() : kOfRequests);
 }
 
@@ -151,7 +150,7 @@ Attempt<void> use_faults(const FuzzArguments& a, Backend& backend, CampaignOptio
     options.shrink->time = std::chrono::minutes(1);
     options.shrink->candidates_least = 8;
     // In real time a small gain may be luck, and is not worth another minute.
-    if (dynamic_cast<const RunsRemotely*>(&backend) == nullptr) options.shrink->time_max.reset();
+    if (powers_of(backend).remote == nullptr) options.shrink->time_max.reset();
   }
   if (!a.events_given) options.plan.events = events_of_sequence(*long_faults);
   return {};
