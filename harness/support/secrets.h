@@ -41,6 +41,9 @@ void learn_secrets(std::string_view script);
 /// For output of other programs: `text` with *** for every secret that this process knows or has in
 /// its environment, and for whatever looks like one.
 [[nodiscard]] std::string scrub_secrets(std::string_view text);
+/// The same for one of many texts, with what `known_secrets` has returned.
+[[nodiscard]] std::string scrub_secrets_with(std::string_view text,
+                                             const std::vector<std::string>& known);
 
 /// Whether a backend of this scheme, such as "exec", has a shell command for its address.
 [[nodiscard]] bool takes_command(std::string_view scheme);

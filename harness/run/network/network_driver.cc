@@ -36,18 +36,6 @@ bool acts_on_nodes(FaultKind kind) {
   return kind == FaultKind::kCrash || kind == FaultKind::kPause || kind == FaultKind::kSkew;
 }
 
-std::string printable_message(const std::string& message) {
-  const std::string text = scrub_secrets(message);
-  std::string line;
-  for (std::string_view rest = text; !rest.empty();) {
-    if (line.size() >= kMessageTextBytesMax) return line + "...";
-    const std::size_t length = utf8_length(rest);
-    line += length == 0 ? "?" : rest.substr(0, length);
-    rest.remove_prefix(std::max<std::size_t>(length, 1));
-  }
-  return line;
-}
-
 /// The delays that the messages of one link take in turn. Their number is a prime, so that rounds
 /// of messages do not keep getting the same.
 Datum varied_delays(const NetworkStep& link) {
@@ -454,6 +442,19 @@ void NetworkDriver::give_up_calls() {
 }
 
 void NetworkDriver::retract_from(std::size_t place) { history_.api_calls.resize(place); }
+
+std::string NetworkDriver::printable_message(const std::string& message) {
+  if (!secrets_) secrets_ = known_secrets();
+  const std::string text = scrub_secrets_with(message, *secrets_);
+  std::string line;
+  for (std::string_view rest = text; !rest.empty();) {
+    if (line.size() >= kMessageTextBytesMax) return line + "...";
+    const std::size_t length = utf8_length(rest);
+    line += length == 0 ? "?" : rest.substr(0, length);
+    rest.remove_prefix(std::max<std::size_t>(length, 1));
+  }
+  return line;
+}
 
 void NetworkDriver::take_messages() {
   using enum NetworkEvent::Kind;

@@ -100,6 +100,7 @@ class NetworkDriver {
   void take_points();
   void take_steps();
   void take_failure();
+  [[nodiscard]] std::string printable_message(const std::string& message);
   void take_messages();
   void begin_call(const NetworkStep& step, const NetworkMoment& at);
   void give_up(ClientId client, const NetworkMoment& at);
@@ -145,6 +146,7 @@ class NetworkDriver {
   std::optional<RaftRules> raft_{};
   bool has_states_ = false;  // for those
   std::optional<Error> error_{};
+  std::optional<std::vector<std::string>> secrets_{};  // read once, since a run has many messages
   bool has_failed_ = false;
 };
 
