@@ -3,7 +3,7 @@
 import re
 import shutil
 
-from tests.program import FIND_ONLY, ProgramTest
+from tests.program import FIND_ONLY, SOURCE, ProgramTest
 
 # Every fifth put happens and then throws. With `racy`, compare-and-set is two steps.
 NODE_STORE = """
@@ -177,6 +177,10 @@ class Libraries(ProgramTest):
         for line in explained.partition("the conflict:")[2].splitlines():
             self.assertIn(line.strip(), output, "of the calls")
         self.sh(replay, 1)
+
+    def test_a_table_in_python_starts_without_the_slow_modules(self) -> None:
+        loaded = self.sh("python3 -S -B -c 'import sys, causalcheck.api; print(*sys.modules)'", PYTHONPATH=str(SOURCE / "libraries/python"))
+        self.assertEqual({"asyncio", "inspect", "json"} & set(loaded.split()), {"json"})
 
     def test_outcomes_in_node(self) -> None:
         self.skeleton("node")

@@ -6,19 +6,16 @@ import json
 import threading
 from collections import deque
 from collections.abc import Callable
-from dataclasses import dataclass
 
 # A result is read again after each of the next few calls, and then at doubling ages.
 _AGES = frozenset({1, 2, 3, 4, 8, 16, 32, 64})
 _TEXT_MAX = 80
 
 
-@dataclass
 class _Kept:
-    method: str
-    read: Callable[[], object]
-    was: object
-    age: int = 0
+    def __init__(self, method: str, read: Callable[[], object], was: object) -> None:
+        self.method, self.read, self.was = method, read, was
+        self.age = 0
 
 
 def _brief(result: object) -> str:

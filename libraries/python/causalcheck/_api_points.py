@@ -4,18 +4,15 @@ from __future__ import annotations
 
 from _thread import allocate_lock  # a simulation replaces the locks of `threading`, and would switch threads at them
 from collections.abc import Iterable
-from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     from ._api_network import Network
 
 
-@dataclass
 class _Armed:
-    number: int
-    skip: int
-    node: int | None
+    def __init__(self, number: int, skip: int, node: int | None) -> None:
+        self.number, self.skip, self.node = number, skip, node
 
 
 class _Points:
