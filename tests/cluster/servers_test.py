@@ -55,7 +55,7 @@ class Faults(ServerTest):
         self.assertIn("did not exit within 3 s of SIGTERM", self.sh(f"causalcheck fuzz {self.table(start_timeout='3s')} {flags}", 4))
 
     def test_a_kill_on_a_slow_disk_falls_between_a_reply_and_its_write(self) -> None:
-        flags = f"{self.table()} --faults slow-disk,crash --seed 2 --vary keys {FIND_ONLY}"
+        flags = f"{self.table()} --faults slow-disk,crash --seed 2 --vary none {FIND_ONLY}"
         self.result(f"fuzz {flags} --runs 2")
         found = self.result(f"fuzz {flags} --runs 150 --env TOY=replies-when-slow", 1)["violations"][0]
         self.sh(f"causalcheck replay {found['artifact']} --times 1 || test $? -le 2")  # the timing may differ, but the file has to open
