@@ -6,7 +6,8 @@ import shutil
 from tests.program import FIND_ONLY, SOURCE, ProgramTest
 
 HERE = SOURCE / "tests/matrix"
-REAL_TIME = "--call-timeout 300ms --stall-timeout 1s"
+# The other clients wait while one hangs, so the stall timeout has to outlast a series of its calls.
+REAL_TIME = "--call-timeout 300ms --stall-timeout 5s"
 # A host is a column of the matrix, with a fault that its store notices.
 FLAGS = {"real": f"--faults partition --long-faults none {REAL_TIME}", "simulated": "--faults partition --long-faults none",
          "storage": "--faults drop-request", "network": "--faults crash", "cluster": "--faults crash --events 30"}
