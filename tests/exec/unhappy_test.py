@@ -7,7 +7,7 @@ from tests.program import FIND_ONLY, ProgramTest
 
 # One log, served by two nodes. The first argument names what goes wrong.
 STORE = """
-import json, os, sys
+import json, os, signal, sys, time
 bug, logs, down, crashes, opens = sys.argv[1], {}, False, 0, 0
 def answer(q):
     global down, crashes, opens
@@ -26,6 +26,12 @@ def answer(q):
     if down or (bug == "stays-down" and crashes): return {"outcome": "fail", "text": "down"}
     if bug == "unreadable" and op == "drain": return {"outcome": "fail", "text": "a\\u202eb\\u2066c\\x1b[2Jd"}
     if bug == "flaky" and op == "poll" and q["id"] % 2: return {"outcome": "fail", "text": "busy"}
+    if bug == "suspends" and op == "commit" and os.path.exists("pid"):
+        harness = int(open("pid").read())
+        os.remove("pid")
+        os.kill(harness, signal.SIGSTOP)
+        time.sleep(22)  # a call of doctor has 20 seconds
+        os.kill(harness, signal.SIGCONT)
     if op == "commit":
         log.append({"payload": q["payload"], "slot": len(log)})
         return {"slot": len(log) - 1}
@@ -97,3 +103,8 @@ class Unhappy(ProgramTest):
 
     def test_a_response_has_a_size_limit(self) -> None:
         self.assertIn("longer than 64 MiB", self.sh("causalcheck " + self.arguments("endless", ""), 4))
+
+    def test_doctor_repeats_a_check_during_which_it_was_suspended(self) -> None:
+        self.write("store.py", STORE)
+        self.sh("echo $$ >pid; exec causalcheck doctor 'exec:python3 -S store.py suspends' --check reset-isolates")
+        self.assertFalse((self.folder / "pid").exists())
