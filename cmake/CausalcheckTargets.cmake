@@ -222,8 +222,8 @@ endfunction()
 # what stands in cascade_test.cc. THREADS are files like SOURCES that the thread sanitizer has to see;
 # its build has no others. OPTIONAL names pairs: without the target, which a build may leave out, the file is left
 # out, too; `a+b` are two targets. PROGRAMS are what the tests start.
-# .ci/run puts a SANITIZED folder under the address sanitizer, and its THREADS files under the thread sanitizer too,
-# except for its LONG files. scripts/nightly adds the other THREADS files, and the other tests of scripts/test.
+# .ci/run puts a SANITIZED folder under the address sanitizer, except for its LONG files. scripts/nightly adds the other
+# tests of scripts/test, and puts all THREADS files under the thread sanitizer.
 function(causalcheck_add_tests)
   cmake_parse_arguments(PARSE_ARGV 0 ARG "SANITIZED" "NAME" "SOURCES;THREADS;LONG;DEPS;OPTIONAL;DEFINES;PROGRAMS")
   if(NOT ARG_NAME OR NOT (ARG_SOURCES OR ARG_THREADS) OR ARG_UNPARSED_ARGUMENTS)
