@@ -8,6 +8,7 @@
 
 #include "harness/doctor/checks.h"
 #include "harness/doctor/examined_backend.h"
+#include "harness/run/schedule/suspension_detector.h"
 #include "harness/support/current_exception.h"
 
 namespace causalcheck {
@@ -26,8 +27,10 @@ const std::vector<DoctorCheck>& doctor_checks() {
   return kChecks;
 }
 
-CheckResult run_check(const DoctorCheck& check, const MakeBackend& make,
-                      const SettingsOverride& settings) {
+namespace {
+
+CheckResult run_once(const DoctorCheck& check, const MakeBackend& make,
+                     const SettingsOverride& settings) {
   CheckResult result;
   result.check = check.name;
   result.expected = check.expected;
@@ -80,6 +83,22 @@ CheckResult run_check(const DoctorCheck& check, const MakeBackend& make,
   result.broke_down = result.broke_down || refused;
   if (result.outcome != CheckOutcome::kFailed) result.backend = examined->release();
   return result;
+}
+
+}  // namespace
+
+// A call misses its deadline if this process stands still, which is no fault of the store.
+CheckResult run_check(const DoctorCheck& check, const MakeBackend& make,
+                      const SettingsOverride& settings) {
+  CheckResult result;
+  std::optional<std::string> why = SuspensionDetector().repeat_if_suspended(
+      [&] { result = run_once(check, make, settings); },
+      [&] { return result.outcome == CheckOutcome::kFailed; });
+  if (!why) return result;
+  return {.check = check.name,
+          .outcome = CheckOutcome::kSkipped,
+          .came = *std::move(why),
+          .is_undecided = true};
 }
 
 std::size_t first_to_mend(const std::vector<const DoctorCheck*>& failed) {

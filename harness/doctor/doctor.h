@@ -41,6 +41,8 @@ struct CheckResult {
   /// kFailed: a line to add to the adapter that mends it, and where: "\"lag_ms\": 5 to the answer
   /// to hello". Empty where there is no such line.
   std::string add{};
+  /// kSkipped: the check applies, but could not be decided on this machine.
+  bool is_undecided = false;
 };
 
 class ExaminedBackend;

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "harness/doctor/missing_methods.h"
-#include "harness/run/schedule/suspension_detector.h"
 #include "harness/store/backend_powers.h"
 #include "harness/store/reports_crashes.h"
 #include "harness/store/server_logs.h"
@@ -55,13 +54,7 @@ CheckResult Examiner::run(const DoctorCheck& check) {
     if (kept_ != nullptr) return std::move(kept_);
     return make_(shares ? shared_ : name_);
   };
-  SuspensionDetector suspensions;
   CheckResult result = run_check(check, make, settings_);
-  // A call misses its deadline if this process stands still, which is no fault of the store.
-  if (result.outcome == CheckOutcome::kFailed && suspensions.count() > 0) {
-    result.backend.reset();
-    result = run_check(check, make, settings_);
-  }
   if (result.outcome == CheckOutcome::kFailed && check.name == kResetCheck) resets_ = false;
   if (keeps_ && (resets_ || result.outcome == CheckOutcome::kSkipped)) {
     kept_ = std::move(result.backend);

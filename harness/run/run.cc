@@ -38,9 +38,6 @@ namespace {
 // So many cases of misuse are told one by one: they mostly repeat each other.
 constexpr std::size_t kMisuseListedMax = 3;
 
-// A run is made so often while the process keeps being suspended.
-constexpr std::uint32_t kTriesWhenSuspended = 10;
-
 /// The kinds that a run on threads may meet.
 FaultSet faults_of_run(const Plan& plan) {
   return plan.script.empty() ? faults_of(plan.faults) : faults_in(plan.script);
@@ -81,17 +78,18 @@ RunResult Runner::Parts::run(const Plan& plan, const History* recorded, Guide* g
     return remote_run_.result;
   }
   if (!suspensions_) return run_in_turn(plan, recorded, guide);
-  for (std::uint32_t tries = 1;; ++tries) {
-    const std::uint64_t suspended = suspensions_->count();
-    const std::size_t misuse = misuse_seen_;
-    RunResult result = run_in_turn(plan, recorded, guide);
-    if (abandoned_ || suspensions_->count() == suspended || !may_be_spoilt(result)) return result;
+  const std::size_t misuse = misuse_seen_;
+  RunResult result;
+  const auto discard = [&] {
+    if (abandoned_ || !may_be_spoilt(result)) return false;
     backend_.keep_misuse(misuse_seen_ = misuse);
-    if (tries < kTriesWhenSuspended) continue;
-    return {.failure = RunFailure{
-                RunFailure::Kind::kOverdue,
-                fmt::format("this process was suspended or starved in each of {} tries", tries)}};
+    return true;
+  };
+  if (auto why = suspensions_->repeat_if_suspended(
+          [&] { result = run_in_turn(plan, recorded, guide); }, discard)) {
+    return {.failure = RunFailure{RunFailure::Kind::kOverdue, *std::move(why)}};
   }
+  return result;
 }
 
 RunResult Runner::Parts::run_in_turn(const Plan& plan, const History* recorded, Guide* guide) {

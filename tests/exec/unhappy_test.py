@@ -26,6 +26,12 @@ def answer(q):
     if down or (bug == "stays-down" and crashes): return {"outcome": "fail", "text": "down"}
     if bug == "unreadable" and op == "drain": return {"outcome": "fail", "text": "a\\u202eb\\u2066c\\x1b[2Jd"}
     if bug == "flaky" and op == "poll" and q["id"] % 2: return {"outcome": "fail", "text": "busy"}
+    if bug == "starves" and op == "commit":
+        harness = int(open("pid").read())
+        os.kill(harness, signal.SIGSTOP)
+        time.sleep(1)
+        os.kill(harness, signal.SIGCONT)
+        return {"outcome": "fail", "text": "too late"}
     if bug == "suspends" and op == "commit" and os.path.exists("pid"):
         harness = int(open("pid").read())
         os.remove("pid")
@@ -108,3 +114,8 @@ class Unhappy(ProgramTest):
         self.write("store.py", STORE)
         self.sh("echo $$ >pid; exec causalcheck doctor 'exec:python3 -S store.py suspends' --check reset-isolates")
         self.assertFalse((self.folder / "pid").exists())
+
+    def test_doctor_accuses_nobody_if_it_was_suspended_each_time(self) -> None:
+        self.write("store.py", STORE)
+        said = self.sh("echo $$ >pid; exec causalcheck doctor 'exec:python3 -S store.py starves' --check reset-isolates", 2)
+        self.assertIn("suspended or starved in each of 10 tries", said)

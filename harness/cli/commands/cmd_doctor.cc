@@ -118,12 +118,14 @@ struct Examination {
   std::size_t skipped = 0;
   std::size_t left_out = 0;
   bool interrupted = false;
+  bool is_undecided = false;
   nlohmann::ordered_json checks = nlohmann::ordered_json::array();
 
   void add(const DoctorCheck& check, const CheckResult& result) {
     if (result.outcome == CheckOutcome::kFailed) failed.push_back(&check);
     passed += result.outcome == CheckOutcome::kPassed ? 1 : 0;
     skipped += result.outcome == CheckOutcome::kSkipped ? 1 : 0;
+    is_undecided = is_undecided || result.is_undecided;
     checks.push_back(json_of(check, result));
   }
 };
@@ -262,7 +264,8 @@ ExitCode run_doctor(const DoctorArguments& a) {
   print(a.json ? summary_json(all, a.backend, missing, api)
                : missing_text(missing) + summary_of(all));
   if (!all.failed.empty()) return ExitCode::kBreaks;
-  return all.interrupted ? exit_code_of_interrupt() : ExitCode::kHolds;
+  if (all.interrupted) return exit_code_of_interrupt();
+  return all.is_undecided ? ExitCode::kUnknown : ExitCode::kHolds;
 }
 
 }  // namespace
@@ -287,8 +290,9 @@ void add_doctor(CLI::App& program, Action& action) {
       "one, a one-line fix. The remaining checks are skipped if the backend exits, prints an "
       "invalid response or rejects basic calls. Each run uses new keys, so old data does not "
       "affect it.\n\n"
-      "Exit code: 0 no check failed, 1 a check failed, 4 the backend could not be started, 5 a "
-      "call never returned, 130 or 143 interrupted before any failure.");
+      "Exit code: 0 no check failed, 1 a check failed, 2 this process kept being suspended, 4 the "
+      "backend could not be started, 5 a call never returned, 130 or 143 interrupted before any "
+      "failure.");
   command->callback([&action, a, command] {
     action = unless_sync(*command, a->backend, [a] { return run_doctor(*a); });
   });

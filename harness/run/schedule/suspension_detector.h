@@ -3,7 +3,10 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
+#include <functional>
 #include <mutex>
+#include <optional>
+#include <string>
 #include <thread>
 
 namespace causalcheck {
@@ -24,6 +27,11 @@ class SuspensionDetector {
 
   /// How many there were until now. From any thread.
   [[nodiscard]] std::uint64_t count();
+
+  /// Calls `attempt` until a call meets no suspension, or `discard` finds no harm in one and
+  /// returns false. Returns the reason if it gives up.
+  [[nodiscard]] std::optional<std::string> repeat_if_suspended(
+      const std::function<void()>& attempt, const std::function<bool()>& discard);
 
  private:
   using Clock = std::chrono::steady_clock;
