@@ -169,9 +169,10 @@ ExitCode run_replay(const ReplayArguments& a) {
   if (!lost_options)
     return refuse_recorded_backend(a, spec, lost_options.error().text, ExitCode::kUnknown);
   if (!lost_options->empty()) complain(*lost_options);
-  const auto* owner = powers_of(**backend).servers;
-  Simulated* const simulation = powers_of(**backend).simulation;
-  const RunsRemotely* const remote = powers_of(**backend).remote;
+  const auto powers = powers_of(**backend);
+  const auto* owner = powers.servers;
+  Simulated* const simulation = powers.simulation;
+  const RunsRemotely* const remote = powers.remote;
   if (simulation != nullptr) {
     simulation->trace();
   } else if (a.debug && remote != nullptr) {
