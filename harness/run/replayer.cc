@@ -105,6 +105,14 @@ void Replayer::prepare() {
   failure_.reset();
   held_ = nullptr;
   has_spun_ = false;
+  stall_.reset();
+  // One client whose calls hang holds up all others, since they wait for their turns.
+  if (threads_ != nullptr && faults_ != nullptr && is_of_api(script_)) {
+    threads_->on_first_stall([this](std::string text) {
+      stall_ = std::move(text);
+      calls_.note_progress();
+    });
+  }
   caught_up_at_.reset();
   const bool is_scripted = !plan_->script.empty();
   calls_planned_ = is_scripted || (threads_ != nullptr && !plan_->calls.empty());
@@ -211,7 +219,7 @@ void Replayer::act(const Act& act) {
   const LongFaultDriver* const driver = faults_ == nullptr ? nullptr : faults_->long_fault();
   const bool is_useless = threads_ != nullptr && driver != nullptr &&
                           (driver->has_given_up() || (entry.is_bulk && driver->is_bulk_over()));
-  if (is_call && (has_spun_ || is_useless || (skips_ && skips_(place)))) {
+  if (is_call && (has_spun_ || stall_ || is_useless || (skips_ && skips_(place)))) {
     done(act.begins);
     return done(act.ends);
   }

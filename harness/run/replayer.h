@@ -55,6 +55,10 @@ class Replayer {
   [[nodiscard]] std::uint64_t turns() const { return places_.size(); }
   [[nodiscard]] std::uint64_t turns_taken_early() const { return early_; }
 
+  /// How the last run stalled, if it then left out its remaining calls and healed its faults. Only
+  /// a table's run with faults does; any other throws RunOverdue.
+  [[nodiscard]] const std::optional<std::string>& stall() const { return stall_; }
+
   /// As BackendCalls has it.
   [[nodiscard]] const std::string& drain_problem() const { return calls_.drain_problem(); }
   void ask_before_retries(const ReportsCrashes* reporter) { calls_.ask_before_retries(reporter); }
@@ -151,6 +155,7 @@ class Replayer {
   Steering* steering_ = nullptr;
   const Act* held_ = nullptr;  // the call with a hold, until the calls in its span have returned
   bool has_spun_ = false;
+  std::optional<std::string> stall_{};
   bool calls_planned_ = false;
   bool orders_returns_ = false;  // otherwise the plan's choices do
   Time patience_{};              // with a turn: the step limit, and what delays may add

@@ -398,7 +398,8 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     } catch (const ClientStuck&) {
       throw;
     } catch (const RunOverdue&) {  // a store that has died stalls its run
-      if (!record_store_failure(plan) && !record_failed_recovery(plan, false)) throw;
+      const bool has_failed = record_store_failure(plan) || failure_in(bare_history()) != nullptr;
+      if (!has_failed && !record_failed_recovery(plan, false)) throw;
       return std::nullopt;
     }
     const bool has_failed = record_store_failure(plan);

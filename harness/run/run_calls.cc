@@ -53,6 +53,10 @@ std::optional<std::string> Runner::Parts::drive_script(const Plan& plan) {
   if (driver_ == Driver::kCallByCall) {
     std::optional<std::string> failed = clients_.run(plan, nullptr);
     points_.heal();
+    if (const std::optional<std::string>& stall = clients_.replayer().stall()) {
+      require_recovery(plan);
+      throw RunOverdue(*stall);
+    }
     return failed;
   }
   assert(driver_ == Driver::kStretches && plan.faults.empty());

@@ -6,8 +6,7 @@ import shutil
 from tests.program import FIND_ONLY, SOURCE, ProgramTest
 
 HERE = SOURCE / "tests/matrix"
-# The other clients wait while one hangs, so the stall timeout has to outlast a series of its calls.
-REAL_TIME = "--call-timeout 300ms --stall-timeout 5s"
+REAL_TIME = "--call-timeout 300ms --stall-timeout 1s"
 # A host is a column of the matrix, with a fault that its store notices.
 FLAGS = {"real": f"--faults partition --long-faults none {REAL_TIME}", "simulated": "--faults partition --long-faults none",
          "storage": "--faults drop-request", "network": "--faults crash", "cluster": "--faults crash --events 30"}
@@ -65,6 +64,21 @@ class Endings(ProgramTest):
     def test_virtual_time_allows_a_slow_repair(self):
         self.expect("slow-repair", 0, hosts=("simulated", "network"))
         self.expect("no-repair", 1, "convergence breaks|no-lost-writes breaks", ("simulated", "network"))
+
+
+class Stall(ProgramTest):
+    """The others wait for the turn of a client that hangs. With these limits, one such call stalls the run."""
+
+    def fuzz(self, row, code):
+        self.needs(shutil.which("node"), "node")
+        return self.sh(f"causalcheck fuzz 'exec:node {HERE}/endings.js real {row}' --seed 3 --runs 1 --out '' {FIND_ONLY}"
+                       " --faults partition --long-faults none --call-timeout 2s --stall-timeout 1500ms", code)
+
+    def test_a_client_that_still_hangs_in_the_end_breaks(self):
+        self.assertRegex(self.fuzz("hang", 1), r"after the last fault has ended, \S+\(.*\) of B never returns")
+
+    def test_a_run_that_was_cut_short_does_not_hold(self):
+        self.assertIn("no call succeeded for", self.fuzz("hang-once", 2))
 
 
 class Cluster(Endings):

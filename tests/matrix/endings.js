@@ -7,13 +7,14 @@ const {serve, Rejected} = require('../../libraries/node/api');
 const [host, row] = process.argv.slice(2);
 const NODES = ['n1', 'n2', 'n3'], REPAIR_MS = 30_000, RECOVERY_MS = 180_000;
 const lost = () => Object.assign(new Error('connection reset'), {code: 'ECONNRESET'});
+let hangs = 0;
 
 /** The verbs at `node`, around `rows`. `faultAt` returns the time of the first fault, if there was one. */
 function verbsAt(node, rows, faultAt, reach = () => {}) {
   const guarded = (verb, work) => async (...given) => {
     await reach();
     if (faultAt() !== undefined) {
-      if (row === 'hang' && node === 1) await new Promise(() => {});
+      if (node === 1 && (row === 'hang' || (row === 'hang-once' && hangs++ === 0))) await new Promise(() => {});
       if (row === 'follower' && node === 0 && verb !== 'get') throw host === 'network' ? new Rejected('a follower') : lost();
       const isRecovering = row === 'slow-recovery' && verb === 'delete' && Date.now() < faultAt() + RECOVERY_MS;
       if (row === verb || (row === 'client' && node === 1) || isRecovering) throw lost();

@@ -53,6 +53,7 @@ void ThreadsScheduler::Impl::begin(const Plan& plan) {
   at_work_ = 0;
   excused_ = Time::zero();
   progressed_at_ = Time::zero();
+  on_stall_ = nullptr;
   count_ = live_ = parked_ = 0;
   cancelling_ = false;
   on_loop_ = false;
@@ -238,6 +239,7 @@ void ThreadsScheduler::Impl::check_run_limit() {
   }
   text += "; its threads:";
   describe(text);
+  if (on_stall_) return std::exchange(on_stall_, nullptr)(std::move(text));
   fail(std::make_exception_ptr(RunOverdue(text)));
 }
 
@@ -490,6 +492,9 @@ ThreadsScheduler::~ThreadsScheduler() {
 void ThreadsScheduler::begin(const Plan& plan) { impl_->begin(plan); }
 std::vector<std::uint32_t> ThreadsScheduler::consumed() const { return impl_->consumed(); }
 void ThreadsScheduler::note_progress() { impl_->note_progress(); }
+void ThreadsScheduler::on_first_stall(std::function<void(std::string)> handle) {
+  impl_->on_first_stall(std::move(handle));
+}
 void ThreadsScheduler::calls(std::uint32_t operation) { Impl::calls(operation); }
 std::string ThreadsScheduler::take_node() { return Impl::take_node(); }
 void ThreadsScheduler::plan_call(const PlannedCall& planned) { Impl::plan_call(planned); }

@@ -57,6 +57,9 @@ class ThreadsScheduler final : public Scheduler {
 
   /// The backend has answered a call properly: the run's limit starts over. For a fiber.
   void note_progress();
+  /// The first stall of this run does not end it. `handle` gets its text, with the lock held, and
+  /// has to note progress.
+  void on_first_stall(std::function<void(std::string)> handle);
   /// What the calling fiber enters next is `operation` of the history: its draws are noted.
   void calls(std::uint32_t operation);
   /// The next such call draws what `planned` says, and nothing of its client's streams.

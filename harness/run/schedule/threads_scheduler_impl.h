@@ -42,6 +42,7 @@ class ThreadsScheduler::Impl {
   [[nodiscard]] std::vector<std::uint32_t> consumed() const { return streams_.consumed(); }
 
   void note_progress() { progressed_at_ = now() - excused(); }
+  void on_first_stall(std::function<void(std::string)> handle) { on_stall_ = std::move(handle); }
   void park(const char* waits_for);
   void wake(FiberId id);
   void enter(const BackendCall& call);
@@ -155,6 +156,7 @@ class ThreadsScheduler::Impl {
   std::uint32_t at_work_ = 0;    // calls in whose middle the harness is
   std::atomic<Time> excused_{};  // the time in which there was one, as the supervisor saw it
   Time progressed_at_{};         // not counting excused or suspended time before it
+  std::function<void(std::string)> on_stall_{};
 
   std::deque<Task> tasks_{};  // those beyond count_ are left over from other runs
   FiberId count_ = 0;
