@@ -151,7 +151,9 @@ const Datum& Datum::at(std::size_t index) const {
 
 Datum::Members Datum::members() const {
   Members all;
-  for (std::size_t i = 0; is_object() && parts_ != nullptr && i < parts_->size(); i += 2) {
+  if (!is_object() || parts_ == nullptr) return all;
+  all.reserve(parts_->size() / 2);
+  for (std::size_t i = 0; i < parts_->size(); i += 2) {
     all.emplace_back((*parts_)[i].text(), (*parts_)[i + 1]);
   }
   return all;

@@ -299,13 +299,7 @@ class ScriptShrinker {
       if (!std::exchange(is_first, false) && size() > kLongList)
         shrink_long_script(script(), attempt);
       if (size() > kLongList) drop_rare_calls(script(), attempt);
-      drop_stretches(
-          size,
-          [&](std::size_t first, std::size_t count) {
-            if (script().size() > kLongList && is_sliver_of_fill(script(), first, count)) return;
-            trials_.attempt(without(script(), first, count));
-          },
-          true);
+      drop_stretches_that_may_gain(size);
       for (std::size_t place = size(); place-- > 0;) {
         if (size() > kLongList && place < size() && !script()[place].is_involved &&
             script()[place].faults.empty())
@@ -327,6 +321,21 @@ class ScriptShrinker {
       });
       if (before == script()) replace_a_put();
     }
+  }
+
+  /// A long script that has lost no stretch is not sampled again until it is a tenth shorter.
+  void drop_stretches_that_may_gain(const std::function<std::size_t()>& size) {
+    const std::size_t before = size();
+    if (before > kLongList && size_without_gain_ >= before && 10 * before > 9 * size_without_gain_)
+      return;
+    drop_stretches(
+        size,
+        [&](std::size_t first, std::size_t count) {
+          if (script().size() > kLongList && is_sliver_of_fill(script(), first, count)) return;
+          trials_.attempt(without(script(), first, count));
+        },
+        true);
+    if (size() == before && trials_.is_steady()) size_without_gain_ = before;
   }
 
   void drop_clients() {
@@ -456,6 +465,7 @@ class ScriptShrinker {
   const std::vector<std::string> lagging_;
   const bool on_threads_;
   const TableOffer offer_;  // of a store with its whole API
+  std::size_t size_without_gain_ = 0;
 };
 
 }  // namespace

@@ -92,8 +92,9 @@ std::vector<CallScript> renamings(const CallScript& script, Renaming each,
     }
   }
   std::vector<CallScript> all;
-  for (const NewNames& some : first) {
-    CallScript made = renamed(script, each, some);
+  for (auto some = first.begin(); some != first.end(); ++some) {
+    if (some->empty() || std::find(first.begin(), some, *some) != some) continue;
+    CallScript made = renamed(script, each, *some);
     if (made != script && std::ranges::count(all, made) == 0) all.push_back(std::move(made));
   }
   return all;

@@ -1,6 +1,7 @@
 #include "harness/workload/table/arguments.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 #include <vector>
 
@@ -19,12 +20,20 @@ struct ArgumentEdits {
   DatumEdit key = [](const Datum& same) { return same; };
   DatumEdit value = key;
   DatumEdit range = key;
+  bool only_visits = false;  // no list or step is built from the results
+
+  [[nodiscard]] Datum of_items(const Datum& list, const DatumEdit& edit) const {
+    if (!only_visits) return each_of(list, edit);
+    for (const Datum& item : list.items()) edit(item);
+    return {};
+  }
 
   [[nodiscard]] Datum of_step(const Datum& step) const {
     Datum::Members members = step.members();
     for (auto& [name, member] : members) {
       if (name != "op") member = (name == "key" ? key : name == "range" ? range : value)(member);
     }
+    if (only_visits) return {};
     return step["op"] == "append" ? step.with("key", key(step["key"]))
                                   : Datum::of_object(std::move(members));
   }
@@ -34,13 +43,15 @@ struct ArgumentEdits {
     if (kind == ApiArgument::kValue || (kind == ApiArgument::kValueOrNull && !given.is_null()))
       return value(given);
     if (is_range(kind)) return range(given);
-    if (kind == ApiArgument::kKeys) return each_of(given, key);
+    if (kind == ApiArgument::kKeys) return of_items(given, key);
     if (has_steps(kind)) {
-      return each_of(given, [this](const Datum& step) { return of_step(step); });
+      return of_items(given, [this](const Datum& step) { return of_step(step); });
     }
     if (kind != ApiArgument::kPairs) return given;
-    return each_of(given, [this](const Datum& pair) {
-      return Datum::of_list({key(pair.at(0)), value(pair.at(1))});
+    return of_items(given, [this](const Datum& pair) {
+      Datum first = key(pair.at(0));
+      Datum second = value(pair.at(1));
+      return only_visits ? Datum() : Datum::of_list({std::move(first), std::move(second)});
     });
   }
 
@@ -48,6 +59,7 @@ struct ArgumentEdits {
     const ApiVerbRow& row = row_of(call.verb);
     if (row.argument_count() == 0) return call;
     std::vector<Datum> arguments;
+    arguments.reserve(row.argument_count());
     for (std::size_t i = 0; i < row.argument_count(); ++i) {
       arguments.push_back(of_argument(row.argument(i), call.arguments.at(i)));
     }
@@ -55,23 +67,6 @@ struct ArgumentEdits {
     return call;
   }
 };
-
-/// `with` is with_keys or with_values, and `plain` the kind of argument that is one of those.
-void visit_arguments(const Invocation& call, Invocation (*with)(Invocation, const DatumEdit&),
-                     ApiArgument plain, const DatumVisit& visit) {
-  const ApiVerbRow& row = row_of(call.verb);
-  for (std::size_t i = 0; i < row.argument_count(); ++i) {
-    if (row.argument(i) == ApiArgument::kKey || row.argument(i) == ApiArgument::kValue) continue;
-    static_cast<void>(with(call, [&visit](const Datum& one) {
-      visit(one);
-      return one;
-    }));
-    return;
-  }
-  for (std::size_t i = 0; i < row.argument_count(); ++i) {
-    if (row.argument(i) == plain) visit(call.arguments.at(i));
-  }
-}
 
 Datum with_bounds(const Datum& range, const DatumEdit& edit) {
   Datum::Members members = range.members();
@@ -81,28 +76,49 @@ Datum with_bounds(const Datum& range, const DatumEdit& edit) {
   return Datum::of_object(std::move(members));
 }
 
+/// `edit` outlives the result.
+ArgumentEdits edits_of_keys(const DatumEdit& edit) {
+  ArgumentEdits edits;
+  edits.key = std::cref(edit);
+  edits.range = [&edit](const Datum& range) { return with_bounds(range, edit); };
+  return edits;
+}
+
+ArgumentEdits edits_of_values(const DatumEdit& edit) {
+  ArgumentEdits edits;
+  edits.value = std::cref(edit);
+  return edits;
+}
+
+void visit_arguments(const Invocation& call, ArgumentEdits (*edits_of)(const DatumEdit&),
+                     const DatumVisit& visit) {
+  const DatumEdit edit = [&visit](const Datum& one) {
+    visit(one);
+    return Datum();
+  };
+  ArgumentEdits edits = edits_of(edit);
+  edits.only_visits = true;
+  const ApiVerbRow& row = row_of(call.verb);
+  for (std::size_t i = 0; i < row.argument_count(); ++i)
+    static_cast<void>(edits.of_argument(row.argument(i), call.arguments.at(i)));
+}
+
 }  // namespace
 
 Invocation with_keys(Invocation call, const DatumEdit& edit) {
-  const auto of_range = [&edit](const Datum& range) { return with_bounds(range, edit); };
-  ArgumentEdits edits;
-  edits.key = edit;
-  edits.range = of_range;
-  return edits.applied_to(std::move(call));
+  return edits_of_keys(edit).applied_to(std::move(call));
 }
 
 Invocation with_values(Invocation call, const DatumEdit& edit) {
-  ArgumentEdits edits;
-  edits.value = edit;
-  return edits.applied_to(std::move(call));
+  return edits_of_values(edit).applied_to(std::move(call));
 }
 
 void visit_keys(const Invocation& call, const DatumVisit& visit) {
-  visit_arguments(call, &with_keys, ApiArgument::kKey, visit);
+  visit_arguments(call, &edits_of_keys, visit);
 }
 
 void visit_values(const Invocation& call, const DatumVisit& visit) {
-  visit_arguments(call, &with_values, ApiArgument::kValue, visit);
+  visit_arguments(call, &edits_of_values, visit);
 }
 
 Invocation with_all_keys(Invocation call, const TableOffer& offer, const DatumEdit& edit) {
