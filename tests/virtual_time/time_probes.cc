@@ -68,6 +68,11 @@ PROBE(clocks) {
   Fact("days in order", Ns(first) <= Ns(second) && Ns(second) <= Now(CLOCK_REALTIME));
   for (const long until = Now() + kMs; Now() < until;) continue;
   Print("spinning on the clock", "ends");
+  long rounds = 0;
+  for (const long until = Now() + 50 * kMs; Now() < until; ++rounds) {
+    for (volatile int work = 0; work < 10'000;) work = work + 1;
+  }
+  Fact("a loop with work in it takes few rounds", rounds < 50'000);
 }
 
 PROBE(rdtsc) {

@@ -115,6 +115,9 @@ class RunningThread {
     spent_ = used - *used_at_first_tick_;
     if (spent_ < next_look_ || is_interrupted_ || is_stepping_) return;
     next_look_ = 2 * spent_;
+    // A thread that keeps reading the clock uses up its turn, and so stops by itself.
+    const std::int64_t reads = simulation_.page.reads_made();
+    if (2 * (reads - std::exchange(reads_at_last_look_, reads)) >= spent_) return;
     is_interrupted_ = true;
     ::ptrace(PTRACE_INTERRUPT, thread_.id(), 0, 0);
   }
@@ -160,6 +163,7 @@ class RunningThread {
   int ticks_asleep_ = 0;
   std::optional<long> used_at_first_tick_{};
   long spent_ = 0;
+  std::int64_t reads_at_last_look_ = 0;
   long next_look_ = thread_.host().is_harness() ? kFirstLookAtHarness : kFirstLook;
 };
 

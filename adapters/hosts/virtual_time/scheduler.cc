@@ -30,6 +30,9 @@ constexpr std::int64_t kStallsOfALongOne = 8;
 // More than any program needs to load, so that only a loop which waits for a file gets there.
 constexpr int kFreeStopsOfATurn = 50'000;
 constexpr int kSpinDoublingsMax = 10;
+// Only reads of the clock move the time of a thread that computes. A loop that waits for a timer
+// may do much between two of them, such as collecting garbage.
+constexpr Nanos kClockReadTimeWhenBusy = 50 * SharedPage::kClockReadTime;
 
 /// One turn of a thread.
 class Turn {
@@ -49,6 +52,7 @@ class Turn {
     const Next next = attempt_call(simulation_, thread_);
     if (thread_.is_dead) return false;
     thread_.is_parked = next == Next::kPark;
+    if (thread_.is_parked) thread_.is_busy = false;
     if (next != Next::kResume) return false;
     thread_.unpark();
     thread_.call.reset();
@@ -59,10 +63,13 @@ class Turn {
   /// Runs up to the next stop. False if that ends the turn.
   bool run_on() {
     const int signal = std::exchange(signal_, 0);
-    simulation_.page.show(thread_.host().clock, simulation_.now(), end_);
+    simulation_.page.show(thread_.host().clock, simulation_.now(), end_,
+                          thread_.is_busy ? kClockReadTimeWhenBusy : SharedPage::kClockReadTime);
     const std::optional<Stop> stop = run_until_stop(
         simulation_, thread_, signal, std::exchange(may_end_others_, false) || signal != 0);
-    simulation_.timeline.advance(simulation_.page.take_time_of_reads());
+    const Nanos computed = simulation_.page.take_time_of_reads();
+    simulation_.timeline.advance(computed);
+    if (computed >= kTurnTime / 2) thread_.is_busy = true;
     ++simulation_.outcome.stops;
     if (!stop) {
       sleep_for(kMillisecond << std::min(thread_.idle_rounds++, kSpinDoublingsMax));

@@ -181,20 +181,24 @@ SharedPage::SharedPage()
 
 SharedPage::~SharedPage() { ::shmdt(layout_); }
 
-void SharedPage::show(const HostClock& clock, Nanos now, Nanos limit) {
+void SharedPage::show(const HostClock& clock, Nanos now, Nanos limit, Nanos read_time) {
+  read_time_ = read_time;
   ClockData& data = layout_->clocks;
   data.monotonic = clock.read(ClockKind::kMonotonic, now);
-  data.step = clock.scaled(kClockReadTime);
-  data.reads_left = reads_granted_ = std::max<Nanos>(limit - now, 0) / kClockReadTime;
+  data.step = clock.scaled(read_time);
+  data.reads_left = reads_granted_ = std::max<Nanos>(limit - now, 0) / read_time;
   for (std::size_t id = 0; id < data.offsets.size(); ++id) {
     const ClockKind kind = kind_of_clock(static_cast<int>(id)).value_or(ClockKind::kProcessor);
     data.offsets[id] = kind == ClockKind::kProcessor ? -1 : clock.offset_of(kind);
   }
 }
 
+std::int64_t SharedPage::reads_made() const { return reads_granted_ - layout_->clocks.reads_left; }
+
 Nanos SharedPage::take_time_of_reads() {
-  const std::int64_t left = layout_->clocks.reads_left;
-  return (std::exchange(reads_granted_, left) - left) * kClockReadTime;
+  const std::int64_t made = reads_made();
+  reads_granted_ -= made;
+  return made * read_time_;
 }
 
 std::uint64_t SharedPage::lend(const void* bytes, std::size_t size) {

@@ -27,10 +27,13 @@ class SharedPage {
   /// For shmat.
   [[nodiscard]] int segment() const { return segment_; }
 
-  /// Before a thread runs. From `limit` on, reading the clock is a system call.
-  void show(const HostClock& clock, Nanos now, Nanos limit);
+  /// Before a thread runs. Reading the clock takes `read_time`, and from `limit` on is a system
+  /// call.
+  void show(const HostClock& clock, Nanos now, Nanos limit, Nanos read_time);
   /// After it has stopped: the time that its reads have taken.
   [[nodiscard]] Nanos take_time_of_reads();
+  /// How many reads it has made so far, also while the thread runs.
+  [[nodiscard]] std::int64_t reads_made() const;
 
   /// Returns where a thread finds a copy of the bytes, until the next call of this.
   [[nodiscard]] std::uint64_t lend(const void* bytes, std::size_t size);
@@ -43,6 +46,7 @@ class SharedPage {
   const int segment_;
   Layout* layout_ = nullptr;
   std::int64_t reads_granted_ = 0;
+  Nanos read_time_ = 0;
 };
 
 }  // namespace causalcheck::virtual_time

@@ -124,6 +124,7 @@ struct Thread : Tracee {
   bool may_have_signals = false;
   int idle_rounds = 0;  // in a row, in which it only spun, yielded or polled
   bool was_preempted = false;
+  bool is_busy = false;  // it has computed for half a turn, and has not waited since
 };
 
 struct Simulation {
