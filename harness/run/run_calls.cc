@@ -54,7 +54,7 @@ std::optional<std::string> Runner::Parts::drive_script(const Plan& plan) {
     std::optional<std::string> failed = clients_.run(plan, nullptr);
     points_.heal();
     if (const std::optional<std::string>& stall = clients_.replayer().stall()) {
-      require_recovery(plan);
+      if (!failed) require_recovery(plan);  // or its faults were not healed
       throw RunOverdue(*stall);
     }
     return failed;
