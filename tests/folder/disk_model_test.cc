@@ -476,6 +476,45 @@ TEST_F(Disk, AnImageDoesNotForgetASynchronousWriteThatIsUnderWay) {
   }
 }
 
+DiskModel::NodePointer node_at(const DiskModel& disk, const std::string& path) {
+  struct stat status {};
+  return ::stat(path.c_str(), &status) == 0 ? disk.find(status) : nullptr;
+}
+
+TEST_F(Disk, AWriteMayLandLongAfterItWasAnnounced) {
+  begin_with("");
+  const std::string path = folder().path();
+  DiskModel disk(path);
+  const DiskModel::NodePointer root = node_at(disk, path);
+  disk.expect_growth(1, node_at(disk, path + "/f"));
+  disk.expect_change(2, {{root, "g"}});
+  std::ofstream(path + "/g") << "";
+  disk.catch_up(2);
+  std::ofstream(path + "/f") << "new";
+  disk.expect_change(2, {{root, "g"}, {root, "h"}});
+  std::filesystem::rename(path + "/g", path + "/h");
+  disk.catch_up(2);
+  std::vector<std::string> losses;
+  const PowerCut cut{FileSystem::kJournal, PowerCut::Names::kRenamesUndone, PowerCut::Data::kKept};
+  ASSERT_TRUE(fill_folder(path, disk.after(cut, losses)).has_value());
+  EXPECT_EQ(folder_text(path), "f=new g=");
+}
+
+TEST_F(Disk, AChangeOfOneThreadLeavesThatOfAnotherExpected) {
+  for (const std::string second : {"f", "g"}) {
+    begin_with("");
+    const std::string path = folder().path() + '/';
+    DiskModel disk(folder().path());
+    disk.expect_change(1, {{node_at(disk, path), "f"}});
+    disk.expect_change(2, {{node_at(disk, path), second}});
+    std::filesystem::remove(path + "f");
+    disk.catch_up(3);
+    std::ofstream(path + second) << "";
+    static_cast<void>(disk.current());
+    EXPECT_EQ(disk.blind_spot(), "");
+  }
+}
+
 TEST_F(Disk, HoldsTheNextSynchronousWriteOfARunningServer) {
   begin_with("");
   EXPECT_FALSE(folder().hold_synchronous_write(std::chrono::minutes(1)));

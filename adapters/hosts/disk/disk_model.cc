@@ -257,22 +257,28 @@ DiskModel::NodePointer DiskModel::follow_outsider(pid_t thread, const std::strin
 }
 
 void DiskModel::catch_up(pid_t thread) {
+  if (const auto ended = growing_.extract(thread)) {
+    if (NodePointer file = ended.mapped().lock()) resizing_.insert(std::move(file));
+  }
   const std::size_t known = changes_.size();
   if (!changing_.empty()) scan_touched();
   // A call changes names once. Its thread may then be idle for long, and each scan costs.
-  const bool has_renamed = changes_.size() > known && !changes_.back().edits.empty();
-  if (has_renamed && changing_.size() == 1) changing_.clear();
+  if (changes_.size() > known) {
+    for (const pid_t maker : makers_of(changes_.back())) changing_.erase(maker);
+  }
   changing_.erase(thread);
-  if (changing_.empty()) {
-    touched_.clear();
-    may_change_anything_ = false;
+  touched_.clear();
+  may_change_anything_ = false;
+  for (const auto& [other, reach] : changing_) {
+    touched_.insert(reach.places.begin(), reach.places.end());
+    may_change_anything_ = may_change_anything_ || reach.is_unknown;
   }
   settle_other_calls(thread);
   settle_writes(thread);
 }
 
 void DiskModel::catch_up_with_all() {
-  while (!changing_.empty()) catch_up(*changing_.begin());
+  while (!changing_.empty()) catch_up(changing_.begin()->first);
   while (!other_calls_.empty()) catch_up(other_calls_.front().thread);
   while (!synced_writes_.empty()) catch_up(synced_writes_.front().thread);
 }
@@ -327,8 +333,7 @@ void DiskModel::settle_writes(std::optional<pid_t> thread) {
 
 void DiskModel::expect_change(pid_t thread) {
   scan();
-  may_change_anything_ = true;
-  changing_.insert(thread);
+  may_change_anything_ = changing_[thread].is_unknown = true;
 }
 
 void DiskModel::expect_change(pid_t thread, const std::vector<Place>& places) {
@@ -345,7 +350,7 @@ void DiskModel::expect_change(pid_t thread, const std::vector<Place>& places) {
   if (is_alone && changes_.size() > known && !changes_.back().edits.empty()) {
     note_blind_spot("no watched process made the " + changes_.back().text);
   }
-  changing_.insert(thread);
+  changing_[thread].places.insert(places.begin(), places.end());
 }
 
 void DiskModel::expect_size(pid_t thread, const NodePointer& file, std::uint64_t size) {
@@ -362,7 +367,7 @@ void DiskModel::expect_allocation(pid_t thread, const NodePointer& file, std::ui
 
 void DiskModel::expect_rewrite(pid_t thread, const NodePointer& file, std::uint64_t offset,
                                std::uint64_t length) {
-  expect_growth(file);
+  expect_growth(thread, file);
   file->blocks.release(offset, length);
   file->unsynced.forget_dropped(offset, length);
   other_calls_.push_back({thread, file});

@@ -86,8 +86,8 @@ class DiskModel {
   /// `thread` is about to make `write`. A synchronous one becomes durable as soon as any later call
   /// finds its bytes in the file, or else when `thread` makes its next call.
   void expect_write(pid_t thread, const NodePointer& file, FileWrite write);
-  /// A call of which nothing more is known may make `file` grow.
-  void expect_growth(const NodePointer& file) { resizing_.insert(file); }
+  /// `thread` is about to make a call that may make `file` grow.
+  void expect_growth(pid_t thread, const NodePointer& file) { growing_[thread] = file; }
   /// Whether a synchronous write to `file` may still be running.
   [[nodiscard]] bool is_being_written(const Node& file) const;
   /// The file with this status gets a shared mapping, through which it can change unseen.
@@ -146,6 +146,11 @@ class DiskModel {
 
     void resize(FileImage& content) const;
   };
+  /// The names that a call may change.
+  struct Reach {
+    std::set<Place> places{};
+    bool is_unknown = false;
+  };
   /// A call other than a write that may change the data of `file` until `thread` makes another.
   struct OtherCall {
     pid_t thread = 0;
@@ -179,6 +184,7 @@ class DiskModel {
   void scan();
   [[nodiscard]] std::optional<std::vector<NameEdit>> look_up_touched();
   void scan_touched();
+  [[nodiscard]] std::vector<pid_t> makers_of(const Change& change) const;
   void record_sizes(std::vector<NodePointer> files);
   void record_names(std::vector<NameEdit> edits);
   void set_name(Node& node, const std::string& path) const;
@@ -200,11 +206,12 @@ class DiskModel {
   std::time_t began_ = 0;             // by the clock of the file system
   std::vector<NodePointer> files_{};  // that have a name now
   std::vector<NodePointer> outsiders_{};
-  std::deque<Change> changes_{};      // in order; all before them are durable under both models
-  std::set<pid_t> changing_{};        // threads whose last call may change metadata
-  std::set<Place> touched_{};         // by those calls
-  bool may_change_anything_ = false;  // one of them has unknown places
-  std::set<NodePointer> resizing_{};  // files whose size may differ from the synced one
+  std::deque<Change> changes_{};       // in order; all before them are durable under both models
+  std::map<pid_t, Reach> changing_{};  // threads whose last call may change metadata
+  std::set<Place> touched_{};          // by those calls
+  bool may_change_anything_ = false;   // one of them has unknown places
+  std::set<NodePointer> resizing_{};   // files whose size may have changed since the last look
+  std::map<pid_t, std::weak_ptr<Node>> growing_{};  // by a thread's last call, which may still run
   std::uint64_t scans_ = 0;
   std::vector<SyncedWrite> synced_writes_{};
   std::vector<OtherCall> other_calls_{};

@@ -129,11 +129,11 @@ std::optional<std::vector<DiskModel::NameEdit>> DiskModel::look_up_touched() {
     struct stat status {};
     const bool exists =
         ::fstatat(directory->file.get(), name.c_str(), &status, AT_SYMLINK_NOFOLLOW) == 0;
-    if (directory->listed_in != scans_ || (exists && !S_ISREG(status.st_mode)) ||
-        (old != nullptr && !S_ISREG(old->type))) {
-      return std::nullopt;
-    }
+    if (directory->listed_in != scans_) return std::nullopt;
     NodePointer node = exists ? find(status) : nullptr;
+    if (node != nullptr && node == old && S_ISDIR(node->type)) continue;
+    if ((exists && !S_ISREG(status.st_mode)) || (old != nullptr && !S_ISREG(old->type)))
+      return std::nullopt;
     if (exists && node == nullptr)
       node = open_node(directory->file.get(), name, O_NOFOLLOW | O_RDONLY);
     if (exists && (node == nullptr || !S_ISREG(node->type))) return std::nullopt;
@@ -156,6 +156,8 @@ void DiskModel::scan_touched() {
     set_name(*edit.node, edit.directory->prefix + edit.name);
     files_.push_back(edit.node);
   }
+  std::erase_if(growing_, [](const auto& one) { return one.second.expired(); });
+  for (const auto& [thread, file] : growing_) resizing_.insert(file.lock());
   std::vector<NodePointer> files;
   std::erase_if(resizing_, [&files](const NodePointer& file) {
     struct stat status {};
@@ -163,13 +165,26 @@ void DiskModel::scan_touched() {
     if (status.st_nlink == 0 && !may_lose_synced_data(*file)) return true;
     file->size_now = static_cast<std::uint64_t>(status.st_size);
     files.push_back(file);
-    return file->size_now == file->synced.size() && !file->expected_size;
+    return !file->expected_size;
   });
   std::erase_if(files, [&](const NodePointer& file) {
     return !file->was_named && std::ranges::count(*edits, file, &NameEdit::node) == 0;
   });
   record_sizes(std::move(files));
   record_names(*edits);
+}
+
+/// The threads that have surely made a part of `change`, since no other could have.
+std::vector<pid_t> DiskModel::makers_of(const Change& change) const {
+  std::vector<pid_t> makers;
+  for (const NameEdit& edit : change.edits) {
+    const auto reaches = [place = Place(edit.directory, edit.name)](const auto& one) {
+      return one.second.is_unknown || one.second.places.contains(place);
+    };
+    if (std::ranges::count_if(changing_, reaches) == 1)
+      makers.push_back(std::ranges::find_if(changing_, reaches)->first);
+  }
+  return makers;
 }
 
 void DiskModel::record_sizes(std::vector<NodePointer> files) {

@@ -263,7 +263,7 @@ WatchedCalls::Reply WatchedCalls::on_write(const FileCall& call, DiskModel::Node
   const bool syncs = write && write->sync != SyncKind::kNone;
   if (node != nullptr) {
     ++writes;
-    disk->expect_growth(node);
+    disk->expect_growth(call.thread, node);
     const bool is_known = mode_of(call) == CallMode::kPlain;  // or else it may be atomic
     const bool can_tear =
         write && is_known && !write->bytes.empty() && !disk->is_being_written(*node);
