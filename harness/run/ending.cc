@@ -10,6 +10,7 @@
 #include "checker/judge/fault_overlap.h"
 #include "checker/model/call_errors.h"
 #include "harness/store/simulated.h"
+#include "harness/workload/table/arguments.h"
 #include "harness/workload/table/offer.h"
 #include "harness/workload/table/probing_calls.h"
 
@@ -46,6 +47,24 @@ std::vector<ApiCall> failed_calls(const History& history, bool has_nodes) {
     if (seen.emplace(made.method(), key, writer).second) failed.push_back(std::move(call));
   }
   return failed;
+}
+
+/// A node may lead some shards and follow others, so other keys would show nothing. An update could
+/// fail for the value of such a put.
+std::vector<ApiCall> puts_of_same_keys(const ApiCall& write, const TableOffer& offer) {
+  const ApiVerbRow& row = row_of(write.invocation.verb);
+  const std::vector<ApiCall> probes = probing_calls(offer);
+  std::vector<ApiCall> puts;
+  if (!row.names_keys() || row.group == ApiGroup::kUpdate || probes.empty() ||
+      probes.front().invocation.verb != ApiVerb::kPut ||
+      probes.front().invocation.method() == write.invocation.method())
+    return puts;
+  visit_keys(write.invocation, [&](const Datum& key) {
+    Invocation put = probes.front().invocation;
+    put.arguments = Datum::of_list({key, put.arguments.at(1)});
+    puts.push_back({std::move(put), {}, write.client});
+  });
+  return puts;
 }
 
 /// A read of the key that probing_calls writes, or of the length of a queue.
@@ -115,9 +134,15 @@ EndingRule ending_of(const History& history, const EndingClock& clock) {
   for (const ApiCall& call : failed) {
     if (is_plain_read(call.invocation)) {
       read_everywhere(call.invocation);
+    } else if (!read) {
+      ending.calls.push_back({call.invocation, {call.client}});
     } else {
-      ending.calls.push_back({call.invocation, read ? anywhere : std::vector{call.client}});
-      if (read && call.start > *healed) ending.excuse = Gap::kWritesAtEveryConnection;
+      std::vector<ClientId> clients = anywhere;
+      std::ranges::stable_partition(clients, [&call](ClientId one) { return one == call.client; });
+      ending.calls.push_back({.invocation = call.invocation,
+                              .clients = std::move(clients),
+                              .puts_of_same_keys = puts_of_same_keys(call, offer)});
+      if (call.start > *healed) ending.excuse = Gap::kWritesAtEveryConnection;
     }
   }
   if (read) read_everywhere(*read);

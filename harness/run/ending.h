@@ -30,6 +30,8 @@ struct RequiredCall {
   Invocation invocation{};
   std::vector<ClientId> clients{};
   bool may_reject = true;
+  /// If there are some and all work at the first client, that is no follower, and it alone counts.
+  std::vector<ApiCall> puts_of_same_keys{};
 };
 
 struct EndingRule {
@@ -47,7 +49,8 @@ struct EndingRule {
 /// It has the last call of each method that raised an error or hung, and for `get` that of each
 /// key. Calls of handles are left out, and so are those that the store may refuse without a fault.
 /// A read has to work at every connection. A write has to work where it failed, or after a fault of
-/// a node at any connection, since the first may now lead to a follower.
+/// a node at any connection, since the first may now lead to a follower. One that takes puts of
+/// the same keys does not.
 [[nodiscard]] EndingRule ending_of(const History& history, const EndingClock& clock);
 
 [[nodiscard]] bool acknowledges_write_from(Position from, const History& history);

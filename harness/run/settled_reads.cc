@@ -143,6 +143,19 @@ class SettledReads {
   Result<void> outcome_{};
 };
 
+/// Errors: of make_calls.
+Result<bool> is_no_follower(const RequiredCall& required, OffersApi& api) {
+  if (required.puts_of_same_keys.empty()) return false;
+  if (Result<void> renewed = renew_connections({required.clients.front()}, api); !renewed)
+    return renewed.error();
+  for (const ApiCall& put : required.puts_of_same_keys) {
+    const Result<std::vector<ApiCall>> made = make_in_sequence({put}, api);
+    if (made.has_error()) return made.error();
+    if (!made->front().reply.is_ok()) return false;
+  }
+  return true;
+}
+
 /// Makes `required` at each of its clients until it works. Returns the first that failed if it
 /// never does. Errors: of make_calls.
 Result<std::optional<ApiCall>> failure_of(const RequiredCall& required, OffersApi& api) {
@@ -154,7 +167,11 @@ Result<std::optional<ApiCall>> failure_of(const RequiredCall& required, OffersAp
     ApiCall& call = made->front();
     if (required.may_reject ? !call.reply.is_unknown() : !lacks_answer(call))
       return std::optional<ApiCall>();
-    if (!failure) failure = std::move(call);
+    if (failure) continue;
+    failure = std::move(call);
+    const Result<bool> is_final = is_no_follower(required, api);
+    if (is_final.has_error()) return is_final.error();
+    if (*is_final) break;
   }
   return failure;
 }

@@ -55,6 +55,13 @@ class Endings(ProgramTest):
         self.expect("follower", 0, "not tested +writes at every connection", ("real", "simulated"))
         self.expect("follower", 0, hosts=("network",))
 
+    def test_a_client_that_takes_puts_is_no_follower(self):
+        self.expect("delete-fails", 1, r"after the last fault has ended, delete\(.*\) of B", ("real", "simulated"))
+        self.expect("delete-hangs", 1, "of B never returns", ("real", "simulated"))
+
+    def test_a_node_may_follow_for_some_keys(self):
+        self.expect("shards", 0, hosts=("real", "simulated"))
+
     def test_without_a_fault_of_a_node_no_connection_is_a_follower(self):
         self.expect("follower", 1, r"after the last fault has ended, \S+\(.*\) of A", ("storage",))
 
@@ -85,4 +92,5 @@ class Cluster(Endings):
     hosts = ("cluster",)
     test_a_second_client_that_keeps_hanging_breaks = test_a_follower_need_not_write = None
     test_without_a_fault_of_a_node_no_connection_is_a_follower = None
+    test_a_client_that_takes_puts_is_no_follower = test_a_node_may_follow_for_some_keys = None
     test_virtual_time_allows_minutes_to_recover = test_virtual_time_allows_a_slow_repair = None

@@ -15,6 +15,9 @@ function verbsAt(node, rows, faultAt, reach = () => {}) {
     await reach();
     if (faultAt() !== undefined) {
       if (node === 1 && (row === 'hang' || (row === 'hang-once' && hangs++ === 0))) await new Promise(() => {});
+      if (node === 1 && verb === 'delete' && row === 'delete-hangs') await new Promise(() => {});
+      if (node === 1 && verb === 'delete' && row === 'delete-fails') throw lost();
+      if (row === 'shards' && node === given[0].charCodeAt(given[0].length - 1) % 2 && verb !== 'get') throw lost();
       if (row === 'follower' && node === 0 && verb !== 'get') throw host === 'network' ? new Rejected('a follower') : lost();
       const isRecovering = row === 'slow-recovery' && verb === 'delete' && Date.now() < faultAt() + RECOVERY_MS;
       if (row === verb || (row === 'client' && node === 1) || isRecovering) throw lost();
