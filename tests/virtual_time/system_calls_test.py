@@ -43,6 +43,11 @@ class SystemCallsTest(ProgramTest):
                     self.assertEqual((report["exit_code"], report["stopped"]), (0, ""), context)
                     self.assertEqual(report["digest"], digests.setdefault(seed, report["digest"]), context)
 
+    def test_the_free_space_of_the_machine_stays_hidden(self) -> None:
+        self.write("space.py", "import shutil\nprint(*(size >> 30 for size in shutil.disk_usage('/')))")
+        said = self.sh(f"{LIMIT} causalcheck virtual-time --seed 1 -- env CAUSALCHECK_HOST=1 python3 -S - <space.py 2>said | cat")
+        self.assertEqual(said, "8 2 6\n")
+
     def test_a_long_computation_that_reads_the_clock_is_not_preempted(self) -> None:
         self.write("busy.py", "import time\nfor _ in range(9000): time.monotonic(), sum(range(50_000))")
         self.sh("causalcheck virtual-time --seed 1 -- env CAUSALCHECK_HOST=1 python3 -S - <busy.py 2>said")

@@ -5,6 +5,7 @@
 #include <sched.h>
 #include <sys/resource.h>
 #include <sys/sem.h>
+#include <sys/statfs.h>
 #include <sys/sysinfo.h>
 #include <sys/timerfd.h>
 #include <sys/times.h>
@@ -434,6 +435,13 @@ PROBE(machine) {
   struct sysinfo info {};
   Say("sysinfo", sysinfo(&info));
   Fact("plausible", info.uptime > 0 && info.totalram >= info.freeram && info.mem_unit > 0);
+  struct statfs disk {};
+  Say("statfs", statfs("/", &disk));
+  Fact("plausible", disk.f_blocks >= disk.f_bfree && disk.f_bfree >= disk.f_bavail);
+  Say("statfs of nothing", statfs("/no/such/path", &disk));
+  Say("fstatfs", fstatfs(open("/proc/version", O_RDONLY), &disk));
+  Say("type", disk.f_type);
+  Fact("no blocks", disk.f_blocks == 0);
 }
 
 }  // namespace

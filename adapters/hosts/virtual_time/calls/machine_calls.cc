@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fnmatch.h>
 #include <sys/resource.h>
+#include <sys/statfs.h>
 #include <sys/syscall.h>
 #include <sys/sysinfo.h>
 #include <sys/times.h>
@@ -72,6 +73,25 @@ Next on_sysinfo(Simulation& simulation, Thread& thread) {
   info.freeram = kMemoryBytes / 2;
   info.mem_unit = 1;
   thread.put(thread.argument(0), info);
+  return answer(thread, 0);
+}
+
+// Every file system has the same size, and is a quarter full.
+Next on_statfs(Simulation& /*simulation*/, Thread& thread) {
+  constexpr std::uint64_t kDiskBytes = 8ULL << 30U;
+  constexpr std::uint64_t kFiles = 1U << 20U;
+  if (thread.host().is_harness()) return Next::kResume;
+  const std::int64_t result = thread.run(thread.number());
+  if (result != 0) return answer(thread, result);
+  auto about = thread.get<struct statfs>(thread.argument(1));
+  about.f_fsid = {};
+  if (about.f_blocks != 0) {
+    about.f_blocks = kDiskBytes / static_cast<std::uint64_t>(about.f_frsize);
+    about.f_bfree = about.f_bavail = about.f_blocks / 4 * 3;
+  }
+  about.f_files = kFiles;
+  about.f_ffree = kFiles / 4 * 3;
+  thread.put(thread.argument(1), about);
   return answer(thread, 0);
 }
 
@@ -178,7 +198,9 @@ TrappedCalls machine_calls() {
           {SYS_getcpu, on_getcpu, kFree},
           {SYS_getrusage, on_getrusage},
           {SYS_times, on_times},
-          {SYS_sysinfo, on_sysinfo, kFree}};
+          {SYS_sysinfo, on_sysinfo, kFree},
+          {SYS_statfs, on_statfs, kFree},
+          {SYS_fstatfs, on_statfs, kFree}};
 }
 
 }  // namespace causalcheck::virtual_time
