@@ -32,6 +32,7 @@ std::size_t hash_of_state(Thread& thread) {
     std::array<char, 4 * kRedZoneBytes> stack{};
   } state;
   state.registers = thread.load_registers();
+  state.registers.eflags = 0;  // they show the low bits of a statistic that the loop counts
   ::ptrace(PTRACE_GETFPREGS, thread.id(), 0, &state.vectors);
   static_cast<void>(thread.read_some(state.registers.rsp - kRedZoneBytes, state.stack.data(),
                                      state.stack.size()));
