@@ -306,15 +306,17 @@ void ClusterNodes::kill(std::size_t node) {
 }
 
 bool ClusterNodes::shut_down(std::size_t node, Time grace) {
-  constexpr int kExitPollMs = 5;
+  // Each look reads two files for each thread of the server.
+  constexpr int kExitPollMsMax = 200;
   const auto until = std::chrono::steady_clock::now() + grace;
   std::unique_lock lock(mutex_);
   if (has_exited(node)) return true;
   server(node).ask_to_exit();
   lock.unlock();
-  while (!server(node).processes().empty() && !process_is_interrupted &&
-         std::chrono::steady_clock::now() < until)
-    ::poll(nullptr, 0, kExitPollMs);
+  for (int pause_ms = 5; !server(node).processes().empty() && !process_is_interrupted &&
+                         std::chrono::steady_clock::now() < until;
+       pause_ms = std::min(pause_ms + pause_ms / 4, kExitPollMsMax))
+    ::poll(nullptr, 0, pause_ms);
   const bool has_ended = server(node).processes().empty();
   kill(node);
   return has_ended;
