@@ -91,7 +91,9 @@ std::string visible(std::string_view text, LineFeeds line_feeds) {
   out.reserve(text.size());
   while (!text.empty()) {
     const std::size_t length = utf8_length(text);
-    if (length == 0) {
+    if (text.front() >= ' ' && text.front() <= '~') {
+      out += text.front();
+    } else if (length == 0) {
       out += "\xEF\xBF\xBD";  // U+FFFD
     } else if (const std::optional<unsigned char> byte = byte_at_start(text)) {
       constexpr std::string_view kDigits = "0123456789abcdef";

@@ -328,7 +328,7 @@ std::string sentence_of_operations(const Violation& v, const History& history) {
     case Reason::kDependencyCycle:
       return key_sentence(v, history);
     case Reason::kAgainstModel:
-      return model_counterexample(v, history).sentence;
+      return model_sentence(v, history);
     case Reason::kStoreFailed:
       if (const FaultWindow* failure = failure_in(history)) {
         return visible(failure->detail.empty() ? failure->kind : failure->detail);
@@ -341,7 +341,7 @@ std::string sentence_of_operations(const Violation& v, const History& history) {
 }  // namespace
 
 std::string sentence(const Violation& v, const History& history) {
-  if (v.failure) return model_counterexample(v, history).sentence;
+  if (v.failure) return model_sentence(v, history);
   std::string text = sentence_of_operations(v, history);
   const FaultWindow* const crash =
       keeps_only_latest(history.declared) ? crash_within(v, history) : nullptr;

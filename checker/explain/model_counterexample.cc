@@ -432,6 +432,11 @@ Counterexample model_counterexample(const Violation& violation, const History& h
   return made;
 }
 
+std::string model_sentence(const Violation& violation, const History& history) {
+  return violation.failure ? sentence_of_failure(*violation.failure, history)
+                           : model_counterexample(violation, history).sentence;
+}
+
 Counterexample model_counterexample(const RecordedCall& error, const History& history) {
   Counterexample made{
       .heading = "error",

@@ -15,7 +15,10 @@ namespace causalcheck {
 [[nodiscard]] Counterexample model_counterexample(const Violation& violation,
                                                   const History& history);
 
-/// The same for its `error` that no fault explains.
+/// Its sentence alone, which is quicker for a long run.
+[[nodiscard]] std::string model_sentence(const Violation& violation, const History& history);
+
+/// The counterexample of an `error` that no fault explains.
 [[nodiscard]] Counterexample model_counterexample(const RecordedCall& error,
                                                   const History& history);
 

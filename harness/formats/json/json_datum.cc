@@ -105,7 +105,12 @@ nlohmann::json parse_json(std::string_view text) {
 Datum datum_of(const nlohmann::json& json) { return datum_at(json, 0); }
 
 nlohmann::json json_of_datum(const Datum& datum) {
-  return datum.is_text() ? nlohmann::json(datum.text()) : parse_json(datum.json());
+  if (datum.is_text()) return datum.text();
+  if (!datum.is_list() && !datum.is_object()) return parse_json(datum.json());
+  nlohmann::json json = datum.is_list() ? nlohmann::json::array() : nlohmann::json::object();
+  for (const Datum& item : datum.items()) json.push_back(json_of_datum(item));
+  for (const auto& [name, member] : datum.members()) json[name] = json_of_datum(member);
+  return json;
 }
 
 }  // namespace causalcheck

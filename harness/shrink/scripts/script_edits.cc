@@ -20,12 +20,13 @@ CallScript sublist(const CallScript& script, const std::function<bool(const Scri
   kept.reserve(script.size());
   std::set<std::string> connected;
   std::set<std::string> reconnecting;
+  const bool has_reconnections = std::ranges::any_of(script, &ScriptEntry::reconnects);
   for (const ScriptEntry& entry : script) {
-    const bool is_call = entry.kind == ScriptEntry::Kind::kCall;
-    if (is_call && entry.reconnects) reconnecting.insert(entry.client);
+    const bool may_reconnect = has_reconnections && entry.kind == ScriptEntry::Kind::kCall;
+    if (may_reconnect && entry.reconnects) reconnecting.insert(entry.client);
     if (!keeps(entry)) continue;
     kept.push_back(entry);
-    if (!is_call) continue;
+    if (!may_reconnect) continue;
     const bool is_first = connected.insert(entry.client).second;
     kept.back().reconnects =
         reconnecting.erase(entry.client) > 0 && (!is_first || entry.reconnects);

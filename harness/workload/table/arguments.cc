@@ -15,12 +15,18 @@ Datum each_of(const Datum& list, const DatumEdit& edit) {
   return Datum::of_list(std::move(items));
 }
 
-/// What to make of the keys, values and ranges in the arguments of a call.
+/// What to make of the keys, values and ranges in the arguments of a call. Without an edit they
+/// stay.
 struct ArgumentEdits {
-  DatumEdit key = [](const Datum& same) { return same; };
-  DatumEdit value = key;
-  DatumEdit range = key;
-  bool only_visits = false;  // no list or step is built from the results
+  DatumEdit key{};
+  DatumEdit value{};
+  DatumEdit range{};
+  bool only_visits = false;  // nothing is built from the results
+
+  [[nodiscard]] Datum edited(const Datum& given, const DatumEdit& edit) const {
+    if (edit) return edit(given);
+    return only_visits ? Datum() : given;
+  }
 
   [[nodiscard]] Datum of_items(const Datum& list, const DatumEdit& edit) const {
     if (!only_visits) return each_of(list, edit);
@@ -31,26 +37,27 @@ struct ArgumentEdits {
   [[nodiscard]] Datum of_step(const Datum& step) const {
     Datum::Members members = step.members();
     for (auto& [name, member] : members) {
-      if (name != "op") member = (name == "key" ? key : name == "range" ? range : value)(member);
+      if (name != "op")
+        member = edited(member, name == "key" ? key : name == "range" ? range : value);
     }
     if (only_visits) return {};
-    return step["op"] == "append" ? step.with("key", key(step["key"]))
+    return step["op"] == "append" ? step.with("key", edited(step["key"], key))
                                   : Datum::of_object(std::move(members));
   }
 
   [[nodiscard]] Datum of_argument(ApiArgument kind, const Datum& given) const {
-    if (kind == ApiArgument::kKey || kind == ApiArgument::kPrefix) return key(given);
+    if (kind == ApiArgument::kKey || kind == ApiArgument::kPrefix) return edited(given, key);
     if (kind == ApiArgument::kValue || (kind == ApiArgument::kValueOrNull && !given.is_null()))
-      return value(given);
-    if (is_range(kind)) return range(given);
-    if (kind == ApiArgument::kKeys) return of_items(given, key);
+      return edited(given, value);
+    if (is_range(kind)) return edited(given, range);
+    if (kind == ApiArgument::kKeys && key) return of_items(given, key);
     if (has_steps(kind)) {
       return of_items(given, [this](const Datum& step) { return of_step(step); });
     }
     if (kind != ApiArgument::kPairs) return given;
     return of_items(given, [this](const Datum& pair) {
-      Datum first = key(pair.at(0));
-      Datum second = value(pair.at(1));
+      Datum first = edited(pair.at(0), key);
+      Datum second = edited(pair.at(1), value);
       return only_visits ? Datum() : Datum::of_list({std::move(first), std::move(second)});
     });
   }
