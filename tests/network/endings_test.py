@@ -28,6 +28,12 @@ class Endings(ProgramTest):
             with self.subTest(words):
                 self.assertIn(text, self.fuzz(words, 1))
 
+    def test_a_few_runs_find_what_anti_entropy_soon_repairs(self):
+        for bug, code in ("", 0), ("no-causes", 1), ("deletes-lack-causes", 1), ("snapshot-lacks-clock", 1):
+            with self.subTest(bug):
+                self.sh(f"causalcheck fuzz 'exec:node {SOURCE}/tests/network/vectors.js {bug}' --jobs 1 --seed 1 "
+                        f"--runs {600 if code else 60} {FIND_ONLY}", code)
+
     def test_one_seed_in_24_restarts_all_nodes_after_each_kind_of_write(self):
         for level, seed in ("causal", 9), ("session", 33), ("eventual", 57):
             for bug, code in ("", 0), ("saves-deletes-late", 1):

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "harness/workload/plan/split_mix.h"
+#include "harness/workload/table/call_draws.h"
+
 namespace causalcheck {
 namespace {
 
@@ -99,8 +102,39 @@ void ChainDraws::add_chains(std::size_t length) {
     pauses_left_ = std::min(kPausesOfARunMs / pause_ms_, 16U);
   }
   faults_.spread_over(length);
-  for (const std::size_t end = plan_.script.size() + length; plan_.script.size() < end;)
-    add_chain();
+  const std::size_t end = plan_.script.size() + length;
+  if (!menu_.contract.sees_latest() && ShapeDraws(split_mix(plan_.seed) + 35).one_in(2))
+    add_chain_of_deletes();
+  while (plan_.script.size() < end) add_chain();
+}
+
+// A read of nothing shows a delete only to a client that has seen a value, and only while no other
+// delete could explain it. So this comes first, and begins with values that everybody reads.
+void ChainDraws::add_chain_of_deletes() {
+  const std::vector<Datum>& keys = arguments_.keys();
+  if (clients_ < 3 || keys.size() < 2 || writes_.front().verb != ApiVerb::kPut ||
+      !menu_has(menu_, deleting_verb(menu_)))
+    return;
+  const Datum space = draw_target().space;
+  const Target cause{space, keys[0]};
+  const Target effect{space, keys[1]};
+  const ClientId first = draws_.below(clients_);
+  const ClientId second = (first + 1) % clients_;
+  const ClientId third = (first + 2) % clients_;
+  const auto read_both = [&](ClientId client) {
+    for (const Target& target : {effect, cause}) add(client, call_on(reads_.front(), target));
+  };
+  for (const Target& target : {effect, cause}) add(third, call_on(writes_.front(), target));
+  add_pause();
+  read_both(first);
+  read_both(second);
+  const Invocation& removal = first_way_of(menu_, deleting_verb(menu_));
+  const bool puts_cause = draws_.one_in(2);
+  add(first, call_on(puts_cause ? writes_.front() : removal, cause));
+  add_link(second, cause);
+  add(second, call_on(puts_cause || draws_.one_in(2) ? removal : writes_.front(), effect));
+  add_pause();
+  read_both(third);
 }
 
 ChainDraws::Target ChainDraws::draw_target() {

@@ -43,6 +43,7 @@ class ChainDraws {
   void choose_methods();
   void choose_clients();
   void add_chain();
+  void add_chain_of_deletes();
   void add_link(ClientId reader, const Target& target);
   void add_write(ClientId client, const Target& target);
   void add_read(const Invocation& method, ClientId client, const Target& target);

@@ -10,7 +10,7 @@
 #include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/dictionary.h"
-#include "harness/workload/table/network/network_entries.h"
+#include "harness/workload/table/network/lag_draws.h"
 #include "harness/workload/table/network/network_offer.h"
 
 namespace causalcheck {
@@ -31,9 +31,9 @@ bool needs_lag(const ApiMenu& menu) {
   return !menu.contract.sees_latest() && !menu.contract.reads_own_writes;
 }
 
-class NetworkDraws : NetworkEntries {
+class NetworkDraws : LagDraws {
  public:
-  using NetworkEntries::NetworkEntries;
+  using LagDraws::LagDraws;
 
   CallScript make(CallScript calls, bool is_sequential) && {
     const std::size_t settle = settle_in(calls);
@@ -88,6 +88,9 @@ class NetworkDraws : NetworkEntries {
     choose_maintenance();
     if (calls_.size() > kCallsOfAShortRunMax) return add_long_run();
     if (kinds_.empty()) return add_mixture();
+    if (!menu_.contract.sees_latest() && !is_real_time() && !aim_of(seed_) &&
+        ShapeDraws(split_mix(seed_) + 34).one_in(4))
+      return can_overtake() && !draws_.one_in(4) ? add_overtakings() : add_split();
     if (is_real_time() ? seed_ % 2 == 1 : draws_.one_in(12 + ticks_in(20)))
       return add_outage(calls_.size() / 2);
     // A queue has to be drained in the end.
@@ -170,18 +173,6 @@ class NetworkDraws : NetworkEntries {
     add_change({}, false);
   }
 
-  /// No message reaches the victim until it is healed, if one of the run's faults can do that.
-  void isolate_victim() {
-    using enum FaultKind;
-    const NodeMask victim = bit_of(victim_);
-    std::vector<NetworkChange> ways{{kPartition, victim, all_but(victim), true},
-                                    {kPartition, victim, all_but(victim), true},
-                                    {kLoss, victim, all_but(victim), true},
-                                    {.fault = kCrash, .to = victim, .stays_down = true}};
-    std::erase_if(ways, [this](const NetworkChange& one) { return !has(*one.fault); });
-    ways.empty() ? add_lasting_fault() : add_change(draws_.pick(ways), false);
-  }
-
   /// A small program: after a short setup, a node stops at one of the sends of its call. Other
   /// clients make whole calls meanwhile, and a few follow when it goes on.
   void add_held_call() {
@@ -254,10 +245,8 @@ class NetworkDraws : NetworkEntries {
   void add_long_run() {
     std::string client = "A";
     for (ScriptEntry* const call : calls_) {
-      const Invocation& made = call->invocation;
       if (draws_.one_in(8)) client = client_label(draws_.below(nodes_));
-      if (made.handle == 0 && !made.on.is_number() && made.verb != ApiVerb::kReconnect)
-        call->client = client;
+      if (can_move(*call)) call->client = client;
     }
     overlaps_of_eight_ = std::min(overlaps_of_eight_, 1U);
     calls_per_long_wait_ = kCallsOfAShortRunMax;

@@ -108,6 +108,17 @@ void NetworkEntries::add_lasting_fault() {
   add_fault(kind, Links::kOfVictim, draws_.one_in(6));
 }
 
+void NetworkEntries::isolate_victim() {
+  using enum FaultKind;
+  const NodeMask victim = bit_of(victim_);
+  std::vector<NetworkChange> ways{{kPartition, victim, all_but(victim), true},
+                                  {kPartition, victim, all_but(victim), true},
+                                  {kLoss, victim, all_but(victim), true},
+                                  {.fault = kCrash, .to = victim, .stays_down = true}};
+  std::erase_if(ways, [this](const NetworkChange& one) { return !has(*one.fault); });
+  ways.empty() ? add_lasting_fault() : add_change(draws_.pick(ways), false);
+}
+
 void NetworkEntries::add_fault(FaultKind kind, Links links, bool is_aimed) {
   using enum FaultKind;
   const std::uint32_t node = victim_;

@@ -38,12 +38,19 @@ class NetworkEntries {
   void add_calls(std::size_t count);
   void add(ScriptEntry entry);
   void add_lasting_fault();
+  /// No message reaches the victim until it is healed, if one of the run's faults can do that.
+  void isolate_victim();
   void add_fault(FaultKind kind, Links links, bool is_aimed);
   /// An aimed change comes right after one of the victim's next sends or receipts.
   void add_change(const NetworkChange& change, bool is_aimed);
   /// Whether it is a write whose result the script need not wait for.
   [[nodiscard]] static bool can_interrupt(const ScriptEntry& call) {
     return call.writes() && call.invocation.handle == 0 && call.invocation.verb != ApiVerb::kDrain;
+  }
+  /// Whether any client could make it.
+  [[nodiscard]] static bool can_move(const ScriptEntry& call) {
+    const Invocation& made = call.invocation;
+    return made.handle == 0 && !made.on.is_number() && made.verb != ApiVerb::kReconnect;
   }
   [[nodiscard]] bool follows_write() const {
     return !script_.empty() && can_interrupt(script_.back());
