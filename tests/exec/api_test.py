@@ -250,6 +250,10 @@ class Adapters(ApiTest):
         self.assertIn("so the table needs sync", said)
         self.assertNotIn("outcome", said)
 
+    def test_one_of_two_equal_snapshots_is_closed(self) -> None:
+        for bug, code in ("unpins-all", 1), ("", 0):
+            self.sh(f"causalcheck fuzz 'exec:node {SOURCE}/tests/exec/pinned_versions.js {bug}' {FIXED} --runs 60 {FIND_ONLY}", code)
+
     def test_a_write_comes_between_a_snapshot_and_its_first_read(self) -> None:
         store = "(env, map = new Map()) => ({...fromMap(map), snapshot(view = %s) { return {get: (k) => (view ??= new Map(map)).get(k)}; }})"
         self.holds(self.adapter(store % "new Map(map)"), "--runs 2 --events 4")

@@ -107,6 +107,12 @@ void CallDraws::add_next_call(const std::string& client) {
     faults_.after_transaction(first);
   } else if (!row_of(method.verb).opens_handle() || handles_.size() < kOpenHandlesMax) {
     add_drawn_call(method, client);
+    // Two snapshots of one state may share what protects them.
+    if (method.verb != ApiVerb::kSnapshot || handles_.size() == kOpenHandlesMax ||
+        !draws_.one_in(4))
+      return;
+    add_drawn_call(method, client);
+    end_handle(handles_.size() - 1 - draws_.below(2), {ApiVerb::kClose});
   }
 }
 
