@@ -84,6 +84,10 @@ class Campaigns(SimulationCase):
             with self.subTest(bug):
                 self.sh(f"causalcheck fuzz 'exec:BUG={bug} {BLOBS}' {ONLY_SMALL} --runs 3000 --faults heavy {FIND_ONLY}", 1)
 
+    def test_a_read_must_not_join_an_older_one(self):
+        for bug, code in ("joins", 1), ("", 0):
+            self.sh(f"causalcheck fuzz 'exec:node {SOURCE}/tests/simulation/shared_reads.js {bug}' {ONLY_SMALL} --runs 300 {FIND_ONLY}", code)
+
     def test_the_control_holds_and_its_summary_counts_the_points(self):
         small = self.result(f"fuzz 'exec:{BLOBS}' --seed 1 --runs 30 --jobs 1 --faults heavy --strict")["small_programs"]
         self.assertGreater(small["runs"], 50)

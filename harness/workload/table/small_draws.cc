@@ -77,6 +77,9 @@ class SmallDraws {
     const bool needs_rival = !fault || fault == FaultKind::kPause;
     if (can_overlap() && (needs_rival || draws_.one_in(2))) {
       add_rival(fault == FaultKind::kPause);
+      // A later read must not join one that is under way.
+      if (const Invocation read = script()[held].invocation; !changes_store(read))
+        with_.calls.add_call(read, client_label(std::min(with_.plan.clients, 3U) - 1));
       Position position = script()[held].start = 1;
       for (ScriptEntry& entry : std::span(script()).subspan(held + 1)) {
         entry.start = ++position;
