@@ -9,6 +9,7 @@
 #include "checker/model/table_offer.h"
 #include "harness/campaign/evidence.h"
 #include "harness/campaign/levels/level_ladder.h"
+#include "harness/campaign/machine_load.h"
 #include "harness/campaign/offered.h"
 #include "harness/campaign/replay/recorded.h"
 #include "harness/campaign/replay/saved_options.h"
@@ -191,7 +192,7 @@ class BackendWorker final : public Worker {
     if (causes_ != nullptr && !has_learned_ && is_of_api(plan_.script)) learn_cause(verdict);
     if (folder_planner_ && verdict != Verdict::kBreaks) {
       return folder_planner_->go_on(plan_, runner().bare_history(), [this] {
-        return is_past(folder_planner_->lacks_images() ? options_.max_time : options_.time);
+        return folder_planner_->lacks_images() ? is_past(options_.max_time) : is_over();
       });
     }
     return runs_ == nullptr ? Attempt<bool>(false) : runs_->go_on(runner().bare_history(), verdict);
@@ -230,7 +231,10 @@ class BackendWorker final : public Worker {
   [[nodiscard]] bool is_past(std::optional<std::chrono::nanoseconds> limit) const {
     return options_.stopped() || (limit && std::chrono::steady_clock::now() - attached_ > *limit);
   }
-  [[nodiscard]] bool is_over() const { return is_past(options_.time); }
+  [[nodiscard]] bool is_over() const {
+    if (!options_.time) return options_.stopped();
+    return is_past(*options_.time + allowance_.after(std::chrono::steady_clock::now() - attached_));
+  }
   /// Tells when a search for a cause that begins now has had its share of the campaign's time.
   /// Known failures need the whole search, since half a cause matches no line.
   [[nodiscard]] std::function<bool()> deadline_of_cause() const {
@@ -309,6 +313,7 @@ class BackendWorker final : public Worker {
   std::set<std::string> buggify_names_{};  // that runs have reached
   bool takes_points_ = false;              // the next run is the first of a drawn script
   TablePace pace_{options_};
+  LoadAllowance allowance_{options_};
   std::optional<FolderPlanner> folder_planner_{};
   LevelLadder ladder_{*backend_};
   std::string name_{};

@@ -16,6 +16,7 @@
 #include "harness/campaign/campaign_job.h"
 #include "harness/campaign/evidence_planner.h"
 #include "harness/campaign/intermission.h"
+#include "harness/campaign/machine_load.h"
 #include "harness/campaign/subject.h"
 #include "harness/report/summary/step_text.h"
 #include "harness/run/inconclusive.h"
@@ -67,10 +68,13 @@ class Campaign {
     return options_.stop != nullptr && options_.stop->load(std::memory_order_relaxed);
   }
   [[nodiscard]] Clock::duration elapsed() const { return Clock::now() - began_; }
+  [[nodiscard]] Clock::duration budget() const {
+    return options_.time.value_or(Clock::duration()) + allowance_.after(elapsed());
+  }
   // The trial calls on a slow table may take at most half of the time from its runs.
   [[nodiscard]] bool late() const {
     return options_.time &&
-           elapsed() >= std::max(*options_.time, trials_end_.load() + *options_.time / 2);
+           elapsed() >= std::max(budget(), trials_end_.load() + *options_.time / 2);
   }
   // No index from `index` on is to begin any more.
   void lower_limit(std::uint64_t index) {
@@ -91,6 +95,7 @@ class Campaign {
   std::atomic<std::uint64_t> aimed_runs_{0};
   std::atomic<Clock::duration> trials_end_{};  // since `began_`
   EvidencePlanner evidence_{options_};
+  LoadAllowance allowance_{options_};
   std::atomic<bool> interrupted_{false};
   std::atomic<std::uint32_t> finished_{0};    // jobs that make no more runs
   std::atomic<bool> has_error_{false};        // one job keeps one
@@ -249,7 +254,7 @@ void Campaign::report_progress() const {
   }
   if (options_.time) {
     const std::chrono::nanoseconds left =
-        std::max(std::chrono::nanoseconds{}, *options_.time - progress.elapsed);
+        std::max(std::chrono::nanoseconds{}, budget() - progress.elapsed);
     progress.left = std::min(left, progress.left.value_or(left));
   }
   options_.progress(progress);

@@ -114,7 +114,9 @@ FaultSet faults_with_unmet_writes(const CampaignSummary& summary) {
 }
 
 std::uint64_t usual_runs(const CampaignSummary& summary) {
-  return summary.runs - std::min(summary.runs, attempts_at({Aim::Goal::kSmallProgram}, summary));
+  const std::uint64_t short_runs = attempts_at({Aim::Goal::kSmallProgram}, summary) +
+                                   attempts_at({Aim::Goal::kNoFaults}, summary);
+  return summary.runs - std::min(summary.runs, short_runs);
 }
 
 std::uint64_t points_in(const std::map<std::string, std::uint64_t>& masks) {

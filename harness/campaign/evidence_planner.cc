@@ -88,14 +88,33 @@ std::vector<EvidencePlanner::Candidate> EvidencePlanner::candidates(const Campai
 EvidencePlanner::Step EvidencePlanner::next(std::uint32_t number, AimSupport support, Phase phase,
                                             CampaignSummary& summary) {
   if (!options_.plans_evidence) return {};
+  Job& job = jobs_[number];
+  if (const auto began = std::exchange(job.began_without_faults, std::nullopt))
+    job.time_without_faults += Clock::now() - *began;
   const bool is_early =
       attempts_at({Aim::Goal::kSmallProgram}, summary) < kFirstSmallPrograms && !options_.runs;
   const bool wants_small = wants_small_program(phase, summary);
   const Step step =
       is_early && wants_small ? Step{} : next_for_evidence(number, support, phase, summary);
-  if (step.aimed_seed || !wants_small) return step;
-  const std::uint64_t made = summary.aimed_runs[Aim{Aim::Goal::kSmallProgram}.name()]++;
-  return {small_program_seed(made * options_.jobs + number, options_.first_seed + options_.shard)};
+  if (step.aimed_seed) return step;
+  if (!wants_small) {
+    if (support != AimSupport::kScripts || !wants_no_faults(job, phase, summary)) return step;
+    job.began_without_faults = Clock::now();
+  }
+  const Aim::Goal goal = wants_small ? Aim::Goal::kSmallProgram : Aim::Goal::kNoFaults;
+  const std::uint64_t made = summary.aimed_runs[Aim{goal}.name()]++;
+  return {numbered_seed(goal, made * options_.jobs + number, options_.first_seed + options_.shard)};
+}
+
+// A run that starts the store again takes as long as dozens that do not.
+bool EvidencePlanner::wants_no_faults(const Job& job, Phase phase,
+                                      const CampaignSummary& summary) const {
+  constexpr int kShares = 6;
+  const bool has_images =
+      summary[FaultKind::kCrash].images + summary[FaultKind::kPowerLoss].images > 0;
+  if (!has_images || !options_.time || options_.runs || !can_still_hold(summary)) return false;
+  return kShares * job.time_without_faults <
+         (phase == Phase::kOvertime ? *options_.time : Clock::now() - began_);
 }
 
 // Steps do not depend on the load, so a campaign with counted runs always makes the same ones.

@@ -25,7 +25,8 @@ void estimate_time_needed(CampaignResult& result, std::chrono::nanoseconds spent
 /// Aimed runs come on top of the ordinary seeds, and never replace one. A timed campaign of a table
 /// begins with them. Other timed campaigns make them after a quarter of the time, and a campaign
 /// with counted runs after its last seed. The aim with the fewest attempts goes first.
-/// Between them, small programs keep up with the work of all other runs.
+/// Between them, small programs keep up with the work of all other runs, and runs without faults
+/// get a share of the time of a store whose crashes are slow.
 class EvidencePlanner {
  public:
   enum class Phase : std::uint8_t {
@@ -48,10 +49,13 @@ class EvidencePlanner {
                           CampaignSummary& summary);
 
  private:
+  using Clock = std::chrono::steady_clock;
   struct Job {
     CampaignSummary summary{};    // as last seen; needs `mutex_`
     std::uint64_t next_look = 0;  // the number of its runs at which it looks at the evidence again
     bool has_just_aimed = false;
+    std::optional<Clock::time_point> began_without_faults{};  // of its current run
+    Clock::duration time_without_faults{};
   };
   struct Candidate {
     Aim aim{};
@@ -59,12 +63,15 @@ class EvidencePlanner {
   };
 
   [[nodiscard]] bool wants_small_program(Phase phase, const CampaignSummary& summary) const;
+  [[nodiscard]] bool wants_no_faults(const Job& job, Phase phase,
+                                     const CampaignSummary& summary) const;
   [[nodiscard]] Step next_for_evidence(std::uint32_t number, AimSupport support, Phase phase,
                                        CampaignSummary& summary);
   [[nodiscard]] std::vector<Candidate> candidates(const CampaignSummary& all, AimSupport support,
                                                   Phase phase) const;
 
   const CampaignOptions& options_;
+  const Clock::time_point began_ = Clock::now();
   std::mutex mutex_{};
   std::vector<Job> jobs_;
 };

@@ -17,12 +17,14 @@ constexpr std::array kGoalNames{"map",        "counters",     "namespaces", "que
 static_assert(kGoalNames.size() == static_cast<std::size_t>(Aim::Goal::kCascade) + 1);
 // The goals are followed by the faults. This is the last number whose seeds are all below 2^53.
 constexpr std::uint64_t kNumberOfSmallPrograms = 70;
+constexpr std::uint64_t kNumberOfNoFaults = 69;
 
 }  // namespace
 
 std::string Aim::name() const {
   if (goal == Goal::kOneFault) return std::string(to_string(fault));
   if (goal == Goal::kSmallProgram) return "small-programs";
+  if (goal == Goal::kNoFaults) return "no-faults";
   return kGoalNames[static_cast<std::size_t>(goal)];
 }
 
@@ -30,14 +32,15 @@ std::uint64_t aimed_seed(const Aim& aim, std::uint64_t base) {
   const std::uint64_t number =
       aim.goal == Aim::Goal::kOneFault ? kGoalNames.size() + static_cast<std::uint64_t>(aim.fault)
       : aim.goal == Aim::Goal::kSmallProgram ? kNumberOfSmallPrograms
+      : aim.goal == Aim::Goal::kNoFaults     ? kNumberOfNoFaults
                                              : static_cast<std::uint64_t>(aim.goal);
   const std::uint64_t block = number * kAttemptsOfAnAim + aim.attempt % kAttemptsOfAnAim;
   return kFirstAimedSeed + block * kBasesOfAnAim + base % kBasesOfAnAim;
 }
 
-std::uint64_t small_program_seed(std::uint64_t number, std::uint64_t base) {
+std::uint64_t numbered_seed(Aim::Goal goal, std::uint64_t number, std::uint64_t base) {
   const auto attempt = static_cast<std::uint32_t>(number % kAttemptsOfAnAim);
-  return aimed_seed({Aim::Goal::kSmallProgram, {}, attempt},
+  return aimed_seed({goal, {}, attempt},
                     split_mix(base) % kBasesOfAnAim + number / kAttemptsOfAnAim);
 }
 
@@ -48,6 +51,7 @@ std::optional<Aim> aim_of(std::uint64_t seed) {
   const auto attempt = static_cast<std::uint32_t>(block % kAttemptsOfAnAim);
   if (number < kGoalNames.size()) return Aim{static_cast<Aim::Goal>(number), {}, attempt};
   if (number == kNumberOfSmallPrograms) return Aim{Aim::Goal::kSmallProgram, {}, attempt};
+  if (number == kNumberOfNoFaults) return Aim{Aim::Goal::kNoFaults, {}, attempt};
   if (number >= kGoalNames.size() + kFaultKindCount) return std::nullopt;
   return Aim{Aim::Goal::kOneFault, static_cast<FaultKind>(number - kGoalNames.size()), attempt};
 }

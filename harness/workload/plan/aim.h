@@ -33,6 +33,7 @@ struct Aim {
     kTransactions,
     kCascade,
     kSmallProgram,  // of a simulated table; a campaign makes many
+    kNoFaults,      // the same of a store in a folder, whose other runs are slow
   };
   Goal goal = Goal::kMap;
   FaultKind fault = FaultKind::kDelay;  // of kOneFault
@@ -60,8 +61,8 @@ struct Aim {
   const std::optional<Aim> aim = aim_of(seed);
   return aim && aim->goal == Aim::Goal::kSmallProgram;
 }
-/// The seed of the small program `number` of a campaign that begins with the seed `base`.
-[[nodiscard]] std::uint64_t small_program_seed(std::uint64_t number, std::uint64_t base);
+/// The seed of the run `number` with this goal, in a campaign that begins with the seed `base`.
+[[nodiscard]] std::uint64_t numbered_seed(Aim::Goal goal, std::uint64_t number, std::uint64_t base);
 
 /// Whether `kind` comes only as a long fault. Ordinary seeds take those in turn.
 [[nodiscard]] bool is_left_to_long_faults(const PlanOptions& options, FaultKind kind);

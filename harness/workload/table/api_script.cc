@@ -205,6 +205,7 @@ class ApiScriptMaker {
     layout_.overlaps = can_overlap() && aim.goal == kRaces;
     layout_.length =
         aim.is_at_faults() ? 4 + 2 * faults_.inject_each_kind(is_map ? 2 : 1) : kAimedCalls;
+    if (aim.goal == kNoFaults) return;
     if (aim.goal == kChains) {
       if (can(KindOfRun::kChains)) make_chain_run();
       return;

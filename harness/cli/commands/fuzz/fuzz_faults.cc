@@ -6,12 +6,12 @@
 #include <array>
 #include <chrono>
 #include <cstdlib>
-#include <fstream>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "checker/model/table_offer.h"
+#include "harness/campaign/machine_load.h"
 #include "harness/cli/commands/fuzz/jobs_for_load.h"
 #include "harness/faults/disk_faults.h"
 #include "harness/faults/fails_over.h"
@@ -86,9 +86,9 @@ std::uint32_t idle_processors() {
   std::array<int, 9> runnable{};  // threads, this one included
   for (int& sample : runnable) {
     SteadyRuntime().sleep_until(kSampleInterval);
-    std::ifstream load("/proc/loadavg");
-    std::string average;
-    if (!(load >> average >> average >> average >> sample)) return 0;
+    const std::optional<int> now = runnable_threads();
+    if (!now) return 0;
+    sample = *now;
   }
   std::ranges::sort(runnable);
   const int others = std::max(0, runnable[runnable.size() / 2] - 1);
