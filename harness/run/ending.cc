@@ -138,7 +138,7 @@ EndingRule ending_of(const History& history, const EndingClock& clock) {
       ending.calls.push_back({call.invocation, {call.client}});
     } else {
       std::vector<ClientId> clients = anywhere;
-      std::ranges::stable_partition(clients, [&call](ClientId one) { return one == call.client; });
+      std::swap(clients.front(), clients.at(call.client));
       ending.calls.push_back({.invocation = call.invocation,
                               .clients = std::move(clients),
                               .puts_of_same_keys = puts_of_same_keys(call, offer)});
