@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "harness/workload/plan/script_rules.h"
+#include "harness/workload/plan/split_mix.h"
 #include "harness/workload/table/arguments.h"
 #include "harness/workload/table/dictionary.h"
 #include "harness/workload/table/handle_draws.h"
@@ -108,11 +109,11 @@ void CallDraws::add_next_call(const std::string& client) {
   } else if (!row_of(method.verb).opens_handle() || handles_.size() < kOpenHandlesMax) {
     add_drawn_call(method, client);
     // Two snapshots of one state may share what protects them.
-    if (method.verb != ApiVerb::kSnapshot || handles_.size() == kOpenHandlesMax ||
-        !draws_.one_in(4))
-      return;
+    if (method.verb != ApiVerb::kSnapshot || handles_.size() == kOpenHandlesMax) return;
+    ShapeDraws twins(split_mix(plan_.seed) + 36 + handles_made_);
+    if (!twins.one_in(4)) return;
     add_drawn_call(method, client);
-    end_handle(handles_.size() - 1 - draws_.below(2), {ApiVerb::kClose});
+    end_handle(handles_.size() - 1 - twins.below(2), {ApiVerb::kClose});
   }
 }
 
