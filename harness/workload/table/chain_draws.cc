@@ -103,7 +103,8 @@ void ChainDraws::add_chains(std::size_t length) {
   }
   faults_.spread_over(length);
   const std::size_t end = plan_.script.size() + length;
-  if (!menu_.contract.sees_latest() && ShapeDraws(split_mix(plan_.seed) + 35).one_in(2))
+  if (!menu_.contract.sees_latest() && watches_.empty() &&
+      ShapeDraws(split_mix(plan_.seed) + 35).one_in(2))
     add_chain_of_deletes();
   while (plan_.script.size() < end) add_chain();
 }
