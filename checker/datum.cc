@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include <array>
+#include <cassert>
 #include <charconv>
 #include <cmath>
-#include <span>
+#include <cstring>
+#include <functional>
+#include <new>
 
 #include "checker/verdict.h"
 #include "checker/visible.h"
@@ -15,20 +18,6 @@ namespace {
 constexpr std::size_t kBriefTextBytes = 32;
 constexpr std::size_t kBriefEndBytes = 6;
 constexpr std::size_t kBriefItems = 6;
-constexpr std::size_t kOrderedBytes = 6;  // a double holds so many exactly
-
-const Datum& null_datum() {
-  static const Datum kNull;
-  return kNull;
-}
-
-/// Texts are in the order of these numbers, unless those are equal.
-double order_of_text(std::string_view text) {
-  std::int64_t order = 0;
-  for (std::size_t i = 0; i < kOrderedBytes; ++i)
-    order = 256 * order + (i < text.size() ? static_cast<unsigned char>(text[i]) : 0);
-  return static_cast<double>(order);
-}
 
 std::size_t bytes_before_escape(std::string_view text) {
   const auto escapes = [](char c) {
@@ -93,36 +82,79 @@ std::string brief_string(const std::string& text) {
 
 }  // namespace
 
+/// The first short texts that the process meets, which stay until it ends. A later one that finds
+/// no room is counted like a long one. It takes no lock, so that it is safe after a fork and adds
+/// no scheduling point.
+class Datum::InternedTexts {
+ public:
+  /// What a std::string holds without an allocation.
+  static constexpr std::size_t kBytesMax = 15;
+
+  /// Null if `text` is too long, or there is no room.
+  static const Text* find_or_add(std::uint64_t head, std::string_view text) {
+    if (text.size() > kBytesMax) return nullptr;
+    std::uint64_t last_bytes = 0;
+    if (text.size() > kBytesInHead) std::memcpy(&last_bytes, &text[text.size() - 8], 8);
+    for (auto slot = static_cast<std::uint16_t>((head * kMix + last_bytes) * kMix >> 48U);;
+         ++slot) {
+      std::uint16_t number = slots[slot].load(std::memory_order_acquire);
+      if (number == 0) {
+        const std::uint16_t added = add(head, text);
+        if (added == 0) return nullptr;
+        if (slots[slot].compare_exchange_strong(number, added)) number = added;
+      }
+      const Entry& entry = *std::launder(reinterpret_cast<const Entry*>(entries[number].bytes));
+      if (entry.head == head && (text.size() <= kBytesInHead || entry.shared.text == text))
+        return &entry.shared;
+    }
+  }
+
+ private:
+  struct Entry {
+    std::uint64_t head = 0;
+    Text shared{};
+  };
+  struct Room {
+    alignas(Entry) std::byte bytes[sizeof(Entry)];
+  };
+  static constexpr std::uint64_t kMix = 0x9E37'79B9'7F4A'7C15;
+  static constexpr std::size_t kSlots = std::size_t{1} << 16U;
+  static constexpr std::size_t kEntries = kSlots / 2;  // so that searches stay short
+
+  /// The number of the new entry, or 0.
+  static std::uint16_t add(std::uint64_t head, std::string_view text) {
+    if (used.load(std::memory_order_relaxed) >= kEntries) return 0;
+    const std::size_t number = 1 + used.fetch_add(1, std::memory_order_relaxed);
+    if (number >= kEntries) return 0;
+    auto* const entry = new (entries[number].bytes) Entry{head};
+    // A store's thread sanitizer would see a memcpy here, but not the atomic that publishes it.
+    for (const char byte : text) entry->shared.text.push_back(byte);
+    return static_cast<std::uint16_t>(number);
+  }
+
+  static inline std::array<std::atomic<std::uint16_t>, kSlots> slots{};  // the numbers of entries
+  static inline std::array<Room, kEntries> entries{};
+  static inline std::atomic<std::size_t> used{0};
+};
+
 Datum::Datum(std::string text)
-    : kind_(Kind::kText), number_(order_of_text(text)), text_(std::move(text)) {
-  constexpr std::size_t kCopiedBytesMax = 256;
-  if (text_.size() <= kCopiedBytesMax) return;
-  std::vector<Datum> holder(1);
-  holder.front().text_.swap(text_);
-  parts_ = std::make_shared<const std::vector<Datum>>(std::move(holder));
+    : head_(head_of(text)), body_{InternedTexts::find_or_add(head_, text)} {
+  if (body_.shared != nullptr) return;
+  body_.shared = new Text{{}, std::move(text)};
+  head_ |= kIsCounted;
 }
 
-Datum::Datum(const char* text) : Datum(std::string(text)) {}
-
-Datum Datum::of_boolean(bool value) {
-  Datum made;
-  made.kind_ = Kind::kBoolean;
-  made.number_ = value ? 1 : 0;
-  return made;
+Datum Datum::of_text(std::string_view text) {
+  const std::uint64_t head = head_of(text);
+  if (const Text* const interned = InternedTexts::find_or_add(head, text))
+    return {head, {interned}};
+  return {head | kIsCounted, {new Text{{}, std::string(text)}}};
 }
 
-Datum Datum::of_number(double value) {
-  Datum made;
-  made.kind_ = Kind::kNumber;
-  made.number_ = value;
-  return made;
-}
-
-Datum Datum::of_list(std::vector<Datum> items) {
-  Datum made;
-  made.kind_ = Kind::kList;
-  if (!items.empty()) made.parts_ = std::make_shared<const std::vector<Datum>>(std::move(items));
-  return made;
+Datum Datum::of_parts(Kind kind, std::vector<Datum> parts) {
+  assert(kind == Kind::kList || parts.size() % 2 == 0);
+  if (parts.empty()) return {head_of(kind), Body{}};
+  return {head_of(kind) | kHasMore | kIsCounted, {new Parts{{}, std::move(parts)}}};
 }
 
 Datum Datum::of_object(Members members) {
@@ -131,40 +163,49 @@ Datum Datum::of_object(Members members) {
   std::vector<Datum> parts;
   parts.reserve(2 * members.size());
   for (auto& [name, value] : members) {
-    parts.emplace_back(std::move(name));
+    parts.push_back(of_text(name));
     parts.push_back(std::move(value));
   }
-  Datum made = of_list(std::move(parts));
-  made.kind_ = Kind::kObject;
-  return made;
+  return of_names_and_values(std::move(parts));
 }
 
-const std::vector<Datum>& Datum::items() const {
+void Datum::destroy() noexcept {
+  if (is_text()) {
+    delete static_cast<const Text*>(body_.shared);
+  } else {
+    delete static_cast<const Parts*>(body_.shared);
+  }
+}
+
+const std::string& Datum::no_text() {
+  static const std::string kNone;
+  return kNone;
+}
+
+const std::vector<Datum>& Datum::no_items() {
   static const std::vector<Datum> kNone;
-  return is_list() && parts_ != nullptr ? *parts_ : kNone;
+  return kNone;
 }
 
-const Datum& Datum::at(std::size_t index) const {
-  const std::vector<Datum>& all = items();
-  return index < all.size() ? all[index] : null_datum();
+const Datum& Datum::null() {
+  static const Datum kNull;
+  return kNull;
 }
 
 Datum::Members Datum::members() const {
+  const std::span<const Datum> given = names_and_values();
   Members all;
-  if (!is_object() || parts_ == nullptr) return all;
-  all.reserve(parts_->size() / 2);
-  for (std::size_t i = 0; i < parts_->size(); i += 2) {
-    all.emplace_back((*parts_)[i].text(), (*parts_)[i + 1]);
-  }
+  all.reserve(given.size() / 2);
+  for (std::size_t i = 0; i < given.size(); i += 2) all.emplace_back(given[i].text(), given[i + 1]);
   return all;
 }
 
-const Datum& Datum::operator[](std::string_view name) const {
-  if (!is_object() || parts_ == nullptr) return null_datum();
-  for (auto part = parts_->begin(); part != parts_->end(); part += 2) {
-    if (part->text() == name) return part[1];
+const Datum& Datum::member(std::uint64_t head, std::string_view name) const {
+  for (auto part = parts().begin(); part != parts().end(); part += 2) {
+    if (part->order() == head && (name.size() <= kBytesInHead || part->text() == name))
+      return part[1];
   }
-  return null_datum();
+  return null();
 }
 
 bool Datum::lists(std::string_view word) const {
@@ -173,53 +214,64 @@ bool Datum::lists(std::string_view word) const {
 }
 
 Datum Datum::with(std::string_view name, Datum value) const {
-  const std::span<const Datum> old =
-      is_object() && parts_ ? std::span(*parts_) : std::span<const Datum>();
+  const Datum named = of_text(name);
+  const std::span<const Datum> old = names_and_values();
+  std::size_t first = 0;
+  while (first < old.size() && old[first] < named) first += 2;
+  std::size_t rest = first;
+  while (rest < old.size() && old[rest] == named) rest += 2;
+  if (value.is_null() && rest == first && is_object()) return *this;
   std::vector<Datum> parts;
   parts.reserve(old.size() + 2);
-  std::size_t at = 0;
-  while (at < old.size() && old[at].text() < name) at += 2;
-  parts.insert(parts.end(), old.begin(), old.begin() + static_cast<std::ptrdiff_t>(at));
-  while (at < old.size() && old[at].text() == name) at += 2;
+  parts.insert(parts.end(), old.begin(), old.begin() + static_cast<std::ptrdiff_t>(first));
   if (!value.is_null()) {
-    parts.emplace_back(std::string(name));
+    parts.push_back(named);
     parts.push_back(std::move(value));
   }
-  parts.insert(parts.end(), old.begin() + static_cast<std::ptrdiff_t>(at), old.end());
-  Datum made = of_list(std::move(parts));
-  made.kind_ = Kind::kObject;
-  return made;
+  parts.insert(parts.end(), old.begin() + static_cast<std::ptrdiff_t>(rest), old.end());
+  return of_names_and_values(std::move(parts));
 }
 
-int Datum::compare(const Datum& other) const {
-  if (kind_ != other.kind_) return kind_ < other.kind_ ? -1 : 1;
-  if (number_ != other.number_) return number_ < other.number_ ? -1 : 1;
-  if (is_text()) {
-    const std::size_t size = text().size();
-    const bool is_same =
-        size <= kOrderedBytes ? size == other.text().size() : &text() == &other.text();
-    return is_same ? 0 : text().compare(other.text());
+int Datum::compare_bodies(const Datum& other) const {
+  if (is_number()) return number() == other.number() ? 0 : number() < other.number() ? -1 : 1;
+  if (body_.shared == other.body_.shared) return 0;
+  if (is_text()) return text().compare(other.text());
+  const std::vector<Datum>& own = parts();
+  const std::vector<Datum>& others = other.parts();
+  for (std::size_t i = 0; i < std::min(own.size(), others.size()); ++i) {
+    if (const int sign = own[i].compare(others[i]); sign != 0) return sign;
   }
-  if (parts_ == other.parts_) return 0;
-  if (parts_ == nullptr || other.parts_ == nullptr) return parts_ == nullptr ? -1 : 1;
-  for (std::size_t i = 0; i < std::min(parts_->size(), other.parts_->size()); ++i) {
-    if (const int order = (*parts_)[i].compare((*other.parts_)[i]); order != 0) return order;
+  if (own.size() == others.size()) return 0;
+  return own.size() < others.size() ? -1 : 1;
+}
+
+std::size_t Datum::hash() const {
+  std::uint64_t all = order();
+  const auto add = [&all](std::uint64_t part) {
+    all = (all ^ all >> 29U) * 0xBF58'476D'1CE4'E5B9 + part;
+  };
+  if (is_number()) {
+    add(std::hash<double>()(number()));
+  } else if (text().size() > kBytesInHead) {
+    add(std::hash<std::string>()(text()));
+  } else if (!is_text() && is_counted()) {
+    for (const Datum& part : parts()) add(part.hash());
   }
-  if (parts_->size() == other.parts_->size()) return 0;
-  return parts_->size() < other.parts_->size() ? -1 : 1;
+  add(0);
+  return all;
 }
 
 void Datum::append_json(std::string& out) const {
   if (is_text()) return append_quoted(text(), out);
-  if (is_number()) return append_number_of(number_, out);
+  if (is_number()) return append_number_of(number(), out);
   if (!is_list() && !is_object()) {
     out += is_null() ? "null" : is_true() ? "true" : "false";
     return;
   }
   out += is_list() ? '[' : '{';
-  for (std::size_t i = 0; parts_ != nullptr && i < parts_->size(); ++i) {
+  for (std::size_t i = 0; is_counted() && i < parts().size(); ++i) {
     if (i > 0) out += is_object() && i % 2 == 1 ? ':' : ',';
-    (*parts_)[i].append_json(out);
+    parts()[i].append_json(out);
   }
   out += is_list() ? ']' : '}';
 }

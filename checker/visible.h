@@ -20,6 +20,8 @@ enum class LineFeeds : std::uint8_t { kShown, kKept };
 [[nodiscard]] std::string visible(std::string_view text, LineFeeds line_feeds = LineFeeds::kShown);
 
 [[nodiscard]] bool is_utf8(std::string_view bytes);
+/// `bytes` with U+FFFD for each one that is not part of a character.
+[[nodiscard]] std::string as_utf8(std::string_view bytes);
 /// The start of `text`, of at most `bytes` bytes, without half a character at its end.
 [[nodiscard]] std::string_view utf8_start(std::string_view text, std::size_t bytes);
 

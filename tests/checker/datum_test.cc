@@ -2,7 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
 #include <string>
+#include <thread>
 #include <vector>
 
 namespace causalcheck {
@@ -10,7 +12,7 @@ namespace {
 
 TEST(Datum, TextsOfAnyLengthAreInTheOrderOfTheirBytes) {
   std::vector<std::string> texts;
-  for (const std::size_t length : {0U, 1U, 4U, 5U, 6U, 7U, 255U, 256U, 257U}) {
+  for (const std::size_t length : {0U, 1U, 4U, 5U, 6U, 7U, 8U, 14U, 15U, 16U, 255U, 256U, 257U}) {
     for (const char fill : {'\0', 'a', '\xff'}) {
       texts.emplace_back(length, fill);
       for (const char last : {'\0', 'b', '\xfe'}) texts.push_back(std::string(length, fill) + last);
@@ -24,6 +26,30 @@ TEST(Datum, TextsOfAnyLengthAreInTheOrderOfTheirBytes) {
     for (const std::string& other : texts) {
       ASSERT_EQ(Datum(one) < Datum(other), one < other);
       ASSERT_EQ(Datum(one) == Datum(other), one == other);
+    }
+  }
+}
+
+TEST(Datum, ShortTextsKeepTheirIdentityAmongThreadsAndPastTheInternedOnes) {
+  constexpr std::size_t kTexts = 100'000;
+  const auto text_of = [](std::size_t i) {
+    return (i % 2 == 0 ? "" : "a/long/") + std::to_string(i);
+  };
+  std::array<std::vector<Datum>, 3> made;
+  {
+    std::vector<std::jthread> threads;
+    threads.reserve(made.size());
+    for (std::vector<Datum>& own : made) {
+      threads.emplace_back([&own, text_of] {
+        for (std::size_t i = 0; i < kTexts; ++i) own.push_back(Datum::of_text(text_of(i)));
+      });
+    }
+  }
+  for (std::size_t i = 1; i < kTexts; ++i) {
+    for (const std::vector<Datum>& own : made) {
+      ASSERT_EQ(own[i].text(), text_of(i));
+      ASSERT_TRUE(own[i] == made[0][i] && own[i].hash() == made[0][i].hash()) << i;
+      ASSERT_EQ(own[i] < made[0][i / 2], text_of(i) < text_of(i / 2)) << i;
     }
   }
 }
