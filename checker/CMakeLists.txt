@@ -131,6 +131,7 @@ causalcheck_add_library(
     model/busy_register.cc model/busy_register.h
     model/call_clusters.cc model/call_clusters.h
     model/possible_maps.cc model/possible_maps.h
+    model/quick_map.cc
     model/version_pruner.cc model/version_pruner.h
     model/map_ranges.cc model/map_ranges.h
     model/map_state.cc model/map_state.h

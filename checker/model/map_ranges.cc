@@ -188,14 +188,6 @@ bool KeyRange::contains(const Datum& key) const {
          !is_beyond("lte", 1, true);
 }
 
-std::pair<Space::iterator, Space::iterator> KeyRange::within(Space& space) const {
-  const Datum low = prefix ? Datum(*prefix) : bounds[bounds["gt"].is_null() ? "gte" : "gt"];
-  const Datum& high = bounds[bounds["lt"].is_null() ? "lte" : "lt"];
-  const auto first = space.lower_bound(low);
-  if (high.is_null()) return {first, space.end()};
-  return {first, high < low ? first : space.upper_bound(high)};
-}
-
 std::pair<Space::iterator, Space::iterator> KeyRange::within_page(
     Space& space, const std::vector<Datum>& rows) const {
   const auto [first, last] = within(space);

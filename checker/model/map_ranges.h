@@ -17,8 +17,15 @@ struct KeyRange {
   bool is_ordered = false;
 
   [[nodiscard]] bool contains(const Datum& key) const;
-  /// A part of `space` outside which it contains no key.
-  [[nodiscard]] std::pair<Space::iterator, Space::iterator> within(Space& space) const;
+  /// A part of the map `space` outside which it contains no key.
+  template <class Map, class Iterator = typename Map::iterator>
+  [[nodiscard]] std::pair<Iterator, Iterator> within(Map& space) const {
+    const Datum low = prefix ? Datum(*prefix) : bounds[bounds["gt"].is_null() ? "gte" : "gt"];
+    const Datum& high = bounds[bounds["lt"].is_null() ? "lte" : "lt"];
+    const auto first = space.lower_bound(low);
+    if (high.is_null()) return {first, space.end()};
+    return {first, high < low ? first : space.upper_bound(high)};
+  }
   /// The same without the keys after `rows`, if those reach the limit. It contains their keys.
   [[nodiscard]] std::pair<Space::iterator, Space::iterator> within_page(
       Space& space, const std::vector<Datum>& rows) const;

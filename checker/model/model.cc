@@ -181,6 +181,8 @@ Result check_calls(const History& history, const OwnModel& own) {
   if (has_own_model(history)) {
     const auto check = needs_views(history, contract) ? &check_weak_own : &check_own;
     result = check(durable, contract, own ? own : recorded_model(history));
+  } else if (std::optional<Result> passed = pass_map_quickly(history, contract)) {
+    result = *std::move(passed);
   } else {
     result = check_damaged_map(history, contract);
     for (const auto check : {&check_eviction, &check_queue, &check_watches}) {

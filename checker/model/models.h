@@ -7,6 +7,9 @@ namespace causalcheck::model {
 
 /// The models. Each passes over the calls that are not its own.
 [[nodiscard]] Result check_map(const History& history, Contract contract);
+/// The same in less time, if `history` is a plain one and has no failure. Otherwise none.
+[[nodiscard]] std::optional<Result> pass_map_quickly(const History& history,
+                                                     const Contract& contract);
 [[nodiscard]] Result check_damaged_appends(const History& history, const Contract& contract);
 [[nodiscard]] Result check_eviction(const History& history, const Contract& contract);
 [[nodiscard]] Result check_queue(const History& history, const Contract& contract);

@@ -28,5 +28,5 @@ causalcheck_add_tests(NAME reference_tests
   SOURCES agreement_test.cc reference_test.cc
   DEPS causalcheck::random_histories causalcheck::reference_checker)
 causalcheck_add_tests(NAME model_tests
-  SOURCES table_agreement_test.cc table_laws_test.cc table_rules_test.cc
+  SOURCES quick_map_test.cc table_agreement_test.cc table_laws_test.cc table_rules_test.cc
   DEPS causalcheck::reference_tables)
