@@ -491,6 +491,25 @@ TEST(ParseHistory, RefusesOrUnderstandsWhateverBytesItIsGiven) {
   EXPECT_GT(accepted, 50);  // else the damage is too heavy to show anything
 }
 
+TEST(ApiCallLine, TheFastReaderAgreesWithTheGeneralOneOrGivesUp) {
+  const std::string usual =
+      R"({"note":"invoke","method":"put","args":["k",{"a":[1]}],"by":"B","start":10,"end":12,)"
+      R"("result":"r","clock_ms":[0.5,2]})";
+  ASSERT_TRUE(usual_api_call_in(usual));
+  for (std::size_t place = 0; place < usual.size(); ++place) {
+    for (const char* const other : {"", "0", "-", ".5", "x", "\"", "[", "null", R"(,"end":3)"}) {
+      for (const std::size_t replaced : {0U, 1U, 2U, 3U, 7U}) {
+        const std::string line = std::string(usual).replace(place, replaced, other);
+        const std::optional<ApiCall> fast = usual_api_call_in(line);
+        if (!fast) continue;
+        const Attempt<ApiCall> general = parse_api_call_line(line);
+        ASSERT_TRUE(general.has_value()) << line;
+        ASSERT_EQ(api_call_line(*fast), api_call_line(*general)) << line;
+      }
+    }
+  }
+}
+
 TEST(ApiCallLine, KeepsItsFatalEndWhateverItsTextSays) {
   const std::string old_start =
       R"({"note":"invoke","method":"clear","by":"A","start":1,"end":2,"status":"failed","result":")";

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <cmath>
 #include <nlohmann/json.hpp>
 
 #include "checker/error_facts.h"
@@ -113,6 +114,34 @@ Attempt<void> refuse_misspelt_members(const nlohmann::json& line) {
 }
 
 }  // namespace
+
+std::optional<ApiCall> usual_api_call_in(std::string_view line) {
+  constexpr double kExactPositionMax = 1e15;
+  if (!line.starts_with(R"({"note":"invoke",)")) return std::nullopt;
+  const Datum json = parse_datum(line);
+  std::size_t members = 1;  // that are known, each once
+  const auto member = [&](std::string_view name) -> const Datum& {
+    members += json[name].is_null() ? 0U : 1U;
+    return json[name];
+  };
+  std::optional<Invocation> call = invocation_of(member("method").text());
+  const std::optional<ClientId> client = client_index(member("by").text());
+  const double start = member("start").number();
+  const double end = member("end").number();
+  if (const Datum& arguments = member("args"); call && !arguments.is_null())
+    call->arguments = arguments;
+  const Datum& clock = member("clock_ms");
+  ApiReply reply{ApiReply::Status::kOk, member("result"), clock.at(0).number(),
+                 clock.at(1).number()};
+  const bool has_span = start >= 1 && start < end && end < kExactPositionMax &&
+                        start == std::trunc(start) && end == std::trunc(end);
+  if (2 * members != json.names_and_values().size() || !has_span || !client || !call ||
+      !problem_with(*call).empty()) {
+    return std::nullopt;
+  }
+  return ApiCall{*std::move(call), std::move(reply), *client, static_cast<Position>(start),
+                 static_cast<Position>(end)};
+}
 
 std::string recorded_call_line(const RecordedCall& call) {
   JsonWriter json;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -23,6 +24,9 @@ inline constexpr std::string_view kCallLineStart = R"({"note":"call",)";
 /// The same for a call of the whole API.
 [[nodiscard]] std::string api_call_line(const ApiCall& call);
 [[nodiscard]] Attempt<ApiCall> parse_api_call_line(std::string_view line);
+/// Several times as fast, for a valid line of a call of the store itself that has succeeded. None
+/// for any other line.
+[[nodiscard]] std::optional<ApiCall> usual_api_call_in(std::string_view line);
 
 [[nodiscard]] std::string network_event_line(const NetworkEvent& event);
 [[nodiscard]] Attempt<NetworkEvent> parse_network_event_line(std::string_view line);
