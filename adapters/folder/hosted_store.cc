@@ -10,6 +10,7 @@
 #include "adapters/folder/gtest_hooks.h"
 #include "adapters/folder/source_lines.h"
 #include "adapters/folder/thread_library.h"
+#include "harness/campaign/machine_load.h"
 #include "harness/run/fresh_name.h"
 #include "harness/store/table/api_backend.h"
 #include "harness/store/table/call_stack.h"
@@ -104,7 +105,7 @@ Attempt<NamedBackendTest> test_with(const StoreOptions& options, const TableProc
                                   .runner = process.runner},
                         .options = backend_options_of(options),
                         .known_file = options.known,
-                        .jobs = options.jobs};
+                        .jobs = options.jobs == kAutoJobs ? automatic_jobs() : options.jobs};
   // The test may have changed to a directory that it is going to remove.
   if (std::error_code ignored;
       options.out == StoreOptions().out && !std::filesystem::equivalent(start, ".", ignored)) {
@@ -178,7 +179,7 @@ HostedStore::HostedStore(const MakeApiTable& make, const StoreOptions& options, 
         fmt::format("The store {}. The test runs it again in a child process.", crash->what));
     // Each of the other jobs may have begun a later seed.
     if (crash->seed)
-      test_->first_seed = *crash->seed - std::min<std::uint64_t>(*crash->seed, options.jobs - 1);
+      test_->first_seed = *crash->seed - std::min<std::uint64_t>(*crash->seed, test_->jobs - 1);
   }
   test_->make = table_process_maker(declared, process, testing_detail::child_command());
 }

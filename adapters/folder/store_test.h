@@ -26,6 +26,9 @@ struct FaultList {
   std::string words;
 };
 
+/// As StoreOptions::jobs: one for each idle processor.
+inline constexpr std::uint32_t kAutoJobs = UINT32_MAX;
+
 struct StoreOptions {
   /// The store keeps all its data in `env.folder()`. It runs in a child process, and can meet
   /// crashes and disk faults. Implies `disposable`.

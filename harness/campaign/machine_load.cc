@@ -1,13 +1,17 @@
 #include "harness/campaign/machine_load.h"
 
+#include <sched.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <fstream>
 #include <string>
 #include <utility>
 
 #include "harness/campaign/evidence_planner.h"
+#include "harness/run/schedule/steady_runtime.h"
+#include "harness/support/machine_limits.h"
 
 namespace causalcheck {
 namespace {
@@ -16,6 +20,25 @@ std::chrono::nanoseconds most_allowance(const CampaignOptions& options) {
   constexpr std::chrono::nanoseconds kMost = 3 * kDefaultTime;
   if (options.time != kDefaultTime || !options.max_time) return {};
   return std::min(kMost, *options.max_time - kDefaultTime);
+}
+
+// The load average would still count a build or a campaign that has just ended.
+std::uint32_t idle_processors() {
+  constexpr std::chrono::milliseconds kSampleInterval{5};
+  cpu_set_t allowed{};
+  if (::sched_getaffinity(0, sizeof allowed, &allowed) != 0) return 0;
+  std::array<int, 9> runnable{};  // threads, this one included
+  for (int& sample : runnable) {
+    SteadyRuntime().sleep_until(kSampleInterval);
+    const std::optional<int> now = runnable_threads();
+    if (!now) return 0;
+    sample = *now;
+  }
+  std::ranges::sort(runnable);
+  const int others = std::max(0, runnable[runnable.size() / 2] - 1);
+  // The others share the machine with us, and not our quota.
+  return std::min(usable_processors(),
+                  static_cast<std::uint32_t>(std::max(0, CPU_COUNT(&allowed) - others)));
 }
 
 }  // namespace
@@ -27,6 +50,8 @@ std::optional<int> runnable_threads() {
   if (!(load >> average >> average >> average >> runnable)) return std::nullopt;
   return runnable;
 }
+
+std::uint32_t automatic_jobs() { return std::clamp(idle_processors(), 1U, kAutomaticJobsMax); }
 
 double share_of_processor() {
   static const auto kRoom = static_cast<double>(::sysconf(_SC_NPROCESSORS_ONLN) + 1);

@@ -2,6 +2,7 @@ package causalcheck
 
 import (
 	"fmt"
+	"math"
 	"strings"
 	"time"
 )
@@ -39,11 +40,14 @@ type Options struct {
 	Corpus      string   // a directory for saved failures
 	Out         string
 	Clients     int
-	Jobs        int
+	Jobs        int           // or AutoJobs
 	FileSystem  string        // journal or posix
 	ShrinkTime  time.Duration // a negative one turns shrinking off
 	CallTimeout time.Duration
 }
+
+// AutoJobs, as Options.Jobs, stands for one job on each idle processor.
+const AutoJobs = math.MaxInt
 
 // Fault is a fault or a profile of docs/reference/faults.md.
 type Fault string
@@ -99,7 +103,8 @@ func (o Options) campaignFlags() (flags []string) {
 	add(o.Corpus != "", "--corpus=%s", o.Corpus)
 	add(o.Out != "", "--out=%s", o.Out)
 	add(o.Clients != 0, "--clients=%d", o.Clients)
-	add(o.Jobs != 0, "--jobs=%d", o.Jobs)
+	add(o.Jobs != 0 && o.Jobs != AutoJobs, "--jobs=%d", o.Jobs)
+	add(o.Jobs == AutoJobs, "--jobs=auto")
 	add(o.FileSystem != "", "--file-system=%s", o.FileSystem)
 	add(o.ShrinkTime > 0, "--shrink-time=%dms", o.ShrinkTime.Milliseconds())
 	add(o.ShrinkTime < 0, "--shrink-time=0")

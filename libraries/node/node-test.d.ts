@@ -22,7 +22,8 @@ export interface TestOptions extends Options {
   /** 'power-loss' needs `folder`. */
   faults?: 'none' | 'light' | 'heavy' | readonly Fault[];
   clients?: number;
-  jobs?: number;
+  /** 'auto' is one for each idle processor. */
+  jobs?: number | 'auto';
   fileSystem?: 'journal' | 'posix';
   /** Needs `simulate`. */
   everyInterleaving?: boolean;

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "checker/explain/whole_run.h"
+#include "harness/campaign/machine_load.h"
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/commands/fuzz/fuzz_arguments.h"
 #include "harness/cli/commands/fuzz/fuzz_faults.h"
@@ -343,9 +344,12 @@ void add_fuzz_flags(CLI::App* command, FuzzArguments* a) {
       ->type_name("TIME");
   command
       ->add_option("--jobs", a->jobs,
-                   "Number of parallel runs, each on its own backend. A store in a folder gets one "
-                   "for each idle processor, unless --runs is given")
+                   "Number of parallel runs, each on its own backend, or auto: one for each idle "
+                   "processor. Without --runs, nodes and a store in a folder get that by default")
       ->capture_default_str()
+      ->transform([](const std::string& given) {
+        return given == "auto" ? std::to_string(automatic_jobs()) : given;
+      })
       ->each([given = &a->jobs_given](const std::string&) { *given = true; });
   command
       ->add_option("--shard", a->shard,

@@ -161,7 +161,8 @@ def _as_test(make: Callable[..., object], flags: Sequence[str], options: Mapping
 
 def store_test(
     make: Callable[..., object] | None = None, /, *,
-    time: str | None = None, runs: int | None = None, seed: int | None = None, clients: int | None = None, jobs: int | None = None,
+    time: str | None = None, runs: int | None = None, seed: int | None = None, clients: int | None = None,
+    jobs: int | Literal["auto"] | None = None,
     faults: Literal["none", "light", "heavy"] | Sequence[Fault] = (), file_system: Literal["journal", "posix"] | None = None,
     every_interleaving: bool = False, shrink_time: str | None = None, call_timeout: str | None = None,
     known: str | os.PathLike[str] | None = None, corpus: str | os.PathLike[str] | None = None, out: str | os.PathLike[str] | None = None,

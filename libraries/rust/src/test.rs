@@ -118,6 +118,11 @@ impl Test {
         self.flag(format!("--jobs={count}"))
     }
 
+    /// One job for each idle processor.
+    pub fn auto_jobs(self) -> Self {
+        self.flag("--jobs=auto")
+    }
+
     pub fn file_system(self, model: FileSystem) -> Self {
         self.flag(format!("--file-system={}", Value::from(model).text()))
     }

@@ -3,6 +3,7 @@ import {test} from 'causalcheck/node-test';
 // For crashes and power loss, open the store in the `folder` that this function gets, and set `folder` and `faults`.
 // `disposable` lets the test destroy all data of the store. Remove it if the store has any that you want to keep.
 // `strict` fails the test if something could not be tested, and says how to accept that.
+// `jobs` makes runs on each idle processor. Remove it if two stores cannot work at the same time.
 test('@name@', () => {
   const store = new Map();  // replace with your store
   return {
@@ -11,4 +12,4 @@ test('@name@', () => {
     delete: (key) => store.delete(key),
     size: () => store.size,
   };
-}, {disposable: true, strict: true});
+}, {disposable: true, strict: true, jobs: 'auto'});

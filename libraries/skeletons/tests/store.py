@@ -4,7 +4,8 @@ from causalcheck.testing import Environment, store_test
 # For crashes and power loss, open the store in `env.folder`, and set `folder` and `faults`.
 # `disposable` lets the test destroy all data of the store. Remove it if the store has any that you want to keep.
 # `strict` fails the test if something could not be tested, and says how to accept that.
-@store_test(disposable=True, strict=True)
+# `jobs` makes runs on each idle processor. Remove it if two stores cannot work at the same time.
+@store_test(disposable=True, strict=True, jobs="auto")
 def test_holds(env: Environment) -> dict[str, object]:
     store: dict[str, str] = {}  # replace with your store
     return {

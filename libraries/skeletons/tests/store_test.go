@@ -8,8 +8,10 @@ import (
 
 // For crashes and power loss, open the store in env.Folder, and set Folder and Faults.
 // Disposable lets the test destroy all data of the store. Remove it if the store has any that you want to keep.
+// Jobs makes runs on each idle processor. Remove it if two stores cannot work at the same time.
 func Test@Name@Holds(t *testing.T) {
-	causalcheck.Check(t, causalcheck.Options{Disposable: true, Strict: true}, func(env *causalcheck.Env) (causalcheck.Strings, error) {
+	options := causalcheck.Options{Disposable: true, Strict: true, Jobs: causalcheck.AutoJobs}
+	causalcheck.Check(t, options, func(env *causalcheck.Env) (causalcheck.Strings, error) {
 		store := map[string]string{} // replace with your store
 		return causalcheck.Strings{
 			Put:    func(key, value string) error { store[key] = value; return nil },
