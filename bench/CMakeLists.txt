@@ -80,8 +80,8 @@ endif()
 
 # For scripts/engine-benchmark.
 set(engine_sources
-  engines/btree.cc engines/counters.h engines/engine.cc engines/engine.h engines/lmdb.cc engines/lsm.cc
-  engines/lsm_files.h engines/rocksdb.cc engines/striped.cc)
+  engines/btree.cc engines/counted.cc engines/counters.h engines/engine.cc engines/engine.h engines/lmdb.cc engines/lsm.cc
+  engines/lsm_files.h engines/map.cc engines/rocksdb.cc engines/striped.cc)
 set(loop_sources engines/loops.h engines/loops_main.cc engines/model_loop.cc engines/stress_loop.cc)
 if(TARGET causalcheck::store_test AND TARGET RocksDB::rocksdb-shared AND TARGET LMDB::lmdb)
   add_library(bench_engines STATIC ${engine_sources})

@@ -1,5 +1,5 @@
-// Counts of structural events. They live in the file that ENGINE_COUNTERS names, so all processes
-// of a tool add to them, and a kill loses nothing.
+// Counts of calls and structural events. They live in the file that ENGINE_COUNTERS names, so all
+// processes of a tool add to them, and a kill loses nothing.
 #pragma once
 
 #include <fcntl.h>
@@ -20,6 +20,8 @@ struct Counters {
   std::atomic<std::uint64_t> compactions_from_level_1;  // or deeper
   std::atomic<std::uint64_t> compactions_from_level_4;
   std::atomic<std::uint64_t> removed_leaves;
+  std::atomic<std::uint64_t> calls;
+  std::atomic<std::uint64_t> rows;  // that those wrote or read
 };
 
 inline Counters* map_counters() {

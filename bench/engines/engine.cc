@@ -46,7 +46,7 @@ bool Engine::put_if(const std::string&, const Value&, const Value&) {
 std::int64_t Engine::increment(const std::string&, int) { throw std::logic_error("no increment"); }
 
 std::vector<Kind> all_kinds() {
-  return {rocksdb_kind(), lmdb_kind(), lsm_kind(), btree_kind(), striped_kind()};
+  return {rocksdb_kind(), lmdb_kind(), lsm_kind(), btree_kind(), striped_kind(), map_kind()};
 }
 
 Subject subject_named(const std::string& name) {

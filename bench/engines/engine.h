@@ -88,9 +88,14 @@ struct Setup {
   std::string bug{};  // empty for the control
 };
 
+/// `engine`, whose plain reads and writes are added to the Counters.
+std::shared_ptr<Engine> counted(std::shared_ptr<Engine> engine);
+
+/// Counting would change the timing of a planted race.
 template <class Concrete>
 std::shared_ptr<Engine> open_as(const Setup& setup) {
-  return std::make_shared<Concrete>(setup);
+  const std::shared_ptr<Engine> engine = std::make_shared<Concrete>(setup);
+  return setup.bug.empty() ? counted(engine) : engine;
 }
 
 struct Kind {
@@ -111,6 +116,7 @@ Kind lmdb_kind();
 Kind lsm_kind();
 Kind btree_kind();
 Kind striped_kind();
+Kind map_kind();
 std::vector<Kind> all_kinds();
 
 /// An engine with at most one planted bug.
