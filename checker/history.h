@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <limits>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -157,6 +158,14 @@ struct Doubt {
   bool operator==(const Doubt&) const = default;
 };
 
+struct TableOffer;
+
+/// Keeps a table's offer parsed, beside its JSON. It says nothing by itself, so all are equal.
+struct ParsedOffer {
+  std::shared_ptr<const TableOffer> last{};
+  bool operator==(const ParsedOffer&) const { return true; }
+};
+
 /// What one run recorded, or a file told. Operations refer to the tables by index.
 ///
 /// Clients are told apart by label: "A~2" is the second incarnation of A and another client as far
@@ -191,6 +200,7 @@ struct History {
   /// Only of a failure that is being shown. Files do not have it, so a new print changes no
   /// history.
   std::vector<OutputLine> output{};
+  ParsedOffer offer{};  // the result of ApiVerb::kOpen
   bool operator==(const History&) const = default;
 };
 

@@ -20,7 +20,7 @@ set(CAUSALCHECK_COLD_CODE ${CAUSALCHECK_CAMPAIGN_CODE} "(adapters|harness/store|
   "adapters/(folder|protocols/scenarios|support|sync)/" "adapters/hosts/(child|cluster|disk|exec|virtual_time)/"
   "adapters/stores/(etcd|leveldb|lmdb|postgres|redis|rocksdb|s3|sqlite)/"
   "checker/(clocks|explain|holdback|shorthand|views)/"
-  "harness/(cli|doctor|faults/proxy|report|search|store/table|support/text|sync|testing)/"
+  "harness/(cli|doctor|faults/proxy|report|search|support/text|sync|testing)/"
   fixtures/sync/ "tests/(manual|page)/")
 
 # Sets `group` to the name of a file's unit within its target, and `is_cold` to whether that unit gets -Og.

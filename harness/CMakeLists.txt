@@ -164,6 +164,7 @@ causalcheck_add_library(
     formats/history/shiviz/shiviz_writer.cc
     formats/json/json_codec.cc formats/json/json_codec.h
     formats/json/json_datum.cc formats/json/json_datum.h
+    formats/json/packed_data.cc formats/json/packed_data.h
     formats/json/json_document.cc formats/json/json_document.h
     formats/json/json_fields.cc formats/json/json_fields.h
     formats/json/json_node.cc formats/json/json_node.h
@@ -334,6 +335,7 @@ causalcheck_add_library(
     store/has_blind_spots.h
     store/object_store.cc
     store/offers_api.h
+    store/parsed_offers.cc store/parsed_offers.h
     store/optional_methods.h
     store/output_marks.cc store/output_marks.h
     store/overlap_counter.h
@@ -463,6 +465,7 @@ causalcheck_add_library(
     workload/table/foreign_data.cc workload/table/foreign_data.h
     workload/table/gap_table.cc workload/table/gap_table.h
     workload/table/handle_draws.cc workload/table/handle_draws.h
+    workload/table/host_shares.h
     workload/table/leftovers.cc workload/table/leftovers.h
     workload/table/maelstrom_draws.cc workload/table/maelstrom_draws.h
     workload/table/method_draws.cc workload/table/method_draws.h

@@ -18,6 +18,7 @@
 #include "harness/run/interrupted.h"
 #include "harness/store/backend_powers.h"
 #include "harness/store/offers_api.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/testing/property_seeds.h"
 #include "harness/testing/stop_signals.h"
 #include "harness/testing/table_plans.h"
@@ -135,7 +136,7 @@ StoreScripts::StoreScripts(const MakeApiTable& make, const StoreOptions& options
                      .file_system = options.file_system};
   if (const Attempt<void> valid = validate(parts_->options); !valid)
     throw std::runtime_error(valid.error().text);
-  parts_->offer = TableOffer(powers_of(*backend).api->api_offer());
+  parts_->offer = offer_of(powers_of(*backend).api);
   parts_->runner = std::make_unique<Runner>(
       std::move(backend),
       RunnerOptions{.settings = store.options.settings, .asked = options.limits});
@@ -144,7 +145,7 @@ StoreScripts::StoreScripts(const MakeApiTable& make, const StoreOptions& options
 rc::Gen<StoreScript> StoreScripts::scripts(const ScriptGenerators& generators) const {
   if (parts_->runner == nullptr) return rc::gen::just(StoreScript());
   for (const auto& argument : generators.arguments) require_argument(argument, parts_->offer);
-  const auto plans = std::make_shared<TablePlans>(*parts_->runner, parts_->offer.json);
+  const auto plans = std::make_shared<TablePlans>(*parts_->runner, parts_->offer);
   return [parts = parts_, plans, generators](rc::Random random, int size) {
     rc::Random shape = random.split();
     const auto scale = static_cast<std::uint32_t>(std::max(size, 0));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <initializer_list>
+#include <memory>
 #include <string_view>
 #include <utility>
 
@@ -77,6 +78,17 @@ ContractTerms::ContractTerms(const Datum& contract)
   if (contract["capacity"].is_number()) capacity = contract["capacity"].number();
 }
 
+LibraryOffer::LibraryOffer(const Datum& offer)
+    : nodes(texts_in(offer["nodes"])),
+      settles(offer["stretches"].is_text() || offer["settles"].is_true()),
+      needs_cascades(offer["cascade"].is_true() && (!settles || offer["needs_cascades"].is_true())),
+      takes_bursts(offer["bursts"].is_true()),
+      nests_handles(offer["nests"].is_true()),
+      checks_events(offer["checks_events"].is_true()),
+      has_storage_calls(offer["storage_calls"].is_true()),
+      takes_byte_keys(offer["byte_keys"].is_true()),
+      takes_points(offer["points"].is_true()) {}
+
 TableOffer::TableOffer(Datum offer)
     : json(std::move(offer)),
       contract(json["contract"]),
@@ -99,9 +111,6 @@ TableOffer::TableOffer(Datum offer)
       is_in_folder(json["folder"].is_true()),
       is_in_memory(json["in_memory"].is_true()),
       takes_drain(!json["drains"].is_false()),
-      nodes(texts_in(json["nodes"])),
-      settles(takes_stretches || json["settles"].is_true()),
-      needs_cascades(takes_cascade && (!settles || json["needs_cascades"].is_true())),
       takes_probe(json["probes"].is_true()),
       probe_failure(json["probe_failure"].text()),
       is_disposable(json["disposable"].is_true()),
@@ -109,12 +118,7 @@ TableOffer::TableOffer(Datum offer)
       is_alone(json["alone"].is_true()),
       is_crowded(json["crowded"].is_true()),
       veto(json["veto"].text()),
-      takes_bursts(json["bursts"].is_true()),
-      nests_handles(json["nests"].is_true()),
-      checks_events(json["checks_events"].is_true()),
-      has_storage_calls(json["storage_calls"].is_true()),
-      takes_byte_keys(json["byte_keys"].is_true()),
-      takes_points(json["points"].is_true()) {
+      library(json) {
   // Libraries that know nothing of `apart` send their guess as `owned`.
   const Datum& apart = json["apart"].is_null() ? json["owned"] : json["apart"];
   if (!apart.is_null()) is_apart = apart.is_true();
@@ -124,9 +128,16 @@ TableOffer::TableOffer(Datum offer)
   }
 }
 
+const TableOffer& parsed(const Datum& json, ParsedOffer& kept) {
+  if (kept.last == nullptr || kept.last->json != json)
+    kept.last = std::make_shared<const TableOffer>(json);
+  return *kept.last;
+}
+
 TableOffer offer_in(const History& history) {
-  return history.api_calls.empty() ? TableOffer()
-                                   : TableOffer(history.api_calls.front().reply.result);
+  if (history.api_calls.empty()) return {};
+  ParsedOffer kept = history.offer;  // a history that was built or edited by hand has another
+  return parsed(history.api_calls.front().reply.result, kept);
 }
 
 bool is_on_network(const History& history) {

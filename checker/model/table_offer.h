@@ -103,6 +103,25 @@ struct NetworkOffer {
   std::string unrepeatable{};
 };
 
+/// What the adapter's library can do, whatever its store is. Histories leave it out, since it
+/// changes with the library and a saved run has to keep its bytes.
+struct LibraryOffer {
+  LibraryOffer() = default;
+  explicit LibraryOffer(const Datum& offer);
+
+  std::vector<std::string> nodes{};  // that ApiVerb::kGetAt can read
+  bool settles = false;              // the reads after ApiVerb::kSettle can be repeated
+  bool needs_cascades = false;       // its program is too old for scripts to test all that they do
+  bool takes_bursts = false;
+  bool nests_handles = false;      // a transaction or snapshot can open a cursor
+  bool checks_events = false;      // its event loop has the steps `disk` and `check`
+  bool has_storage_calls = false;  // it is simulated, and faults can strike below its code
+  bool takes_byte_keys = false;    // it converts them, as checker/byte_keys.h describes
+  /// It has named points. On nodes it also has the step `watch`, delays that vary, and starts that
+  /// make all of `kept` durable.
+  bool takes_points = false;
+};
+
 /// What an adapter says of its table, parsed: the member `api` of docs/spec/exec-protocol.md.
 struct TableOffer {
   TableOffer() = default;
@@ -130,11 +149,6 @@ struct TableOffer {
   bool is_in_memory = false;
   bool takes_drain = true;  // otherwise the harness sends dequeue, ack and wait
 
-  // Only OffersApi::api_offer has these three. Histories leave them out.
-  std::vector<std::string> nodes{};  // that ApiVerb::kGetAt can read
-  bool settles = false;              // the reads after ApiVerb::kSettle can be repeated
-  bool needs_cascades = false;       // its program is too old for scripts to test all that they do
-
   // See StoreAccess.
   bool takes_probe = false;
   std::string probe_failure{};
@@ -146,23 +160,17 @@ struct TableOffer {
   std::string veto{};
 
   std::optional<NetworkOffer> network{};
-
-  // Only OffersApi::api_offer has these six.
-  bool takes_bursts = false;
-  bool nests_handles = false;      // a transaction or snapshot can open a cursor
-  bool checks_events = false;      // its event loop has the steps `disk` and `check`
-  bool has_storage_calls = false;  // it is simulated, and faults can strike below its code
-  bool takes_byte_keys = false;    // its library converts them, as checker/byte_keys.h describes
-  /// Its library has named points. On nodes it also has the step `watch`, delays that vary, and
-  /// starts that make all of `kept` durable.
-  bool takes_points = false;
+  LibraryOffer library{};
 
   /// Whether one object of the store can be called in tight loops.
   [[nodiscard]] bool can_burst() const {
-    return takes_bursts && overlaps && !is_synchronous && !connects && !network &&
+    return library.takes_bursts && overlaps && !is_synchronous && !connects && !network &&
            contract.ttl_ms == 0;
   }
 };
+
+/// `json`, which is parsed only if `kept` has another offer. Valid until that happens.
+const TableOffer& parsed(const Datum& json, ParsedOffer& kept);
 
 /// That of the run's store. It has no verbs unless the run was a table's script.
 [[nodiscard]] TableOffer offer_in(const History& history);

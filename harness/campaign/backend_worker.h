@@ -23,6 +23,7 @@
 #include "harness/store/offers_api.h"
 #include "harness/store/owns_cluster.h"
 #include "harness/store/owns_folder.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/store/simulated.h"
 #include "harness/workload/disk/folder_planner.h"
 #include "harness/workload/plan/script_rules.h"
@@ -48,15 +49,15 @@ class BackendWorker final : public Worker {
       const bool may_be_slow =
           dynamic_cast<OwnsCluster*>(backend_.get()) != nullptr ||
           options.limits.call_timeout.value_or(Time()) > RunInfo{}.call_timeout;
+      TableOffer offer = offer_of(api);
+      if (may_be_slow) offer.probe_failure.clear();
       planner_.emplace(
-          may_be_slow ? api->api_offer().with("probe_failure", {}) : api->api_offer(),
-          [this](const Plan& plan) { return survey(plan); },
+          std::move(offer), [this](const Plan& plan) { return survey(plan); },
           [this] { return pace_.are_trials_late(); });
       if (powers.simulation != nullptr) planner_->postpone_fill();
     }
-    const bool has_scripts = powers.api == nullptr ||
-                             TableOffer(powers.api->api_offer()).takes_cascade ||
-                             TableOffer(powers.api->api_offer()).takes_stretches;
+    const bool has_scripts = powers.api == nullptr || offer_of(powers.api).takes_cascade ||
+                             offer_of(powers.api).takes_stretches;
     if (powers.folder != nullptr && powers.folder->disk_faults() != nullptr &&
         powers.simulation == nullptr && has_scripts) {
       using enum FolderPlanner::Rounds;
@@ -262,7 +263,7 @@ class BackendWorker final : public Worker {
   /// Whether that has changed the plan.
   bool arm_known_points() {
     if (buggify_names_.empty()) return false;
-    const TableOffer offer(powers_of(*backend_).api->api_offer());
+    const TableOffer offer = offer_of(powers_of(*backend_).api);
     return arm_points(buggify_names_, offer.network ? offer.network->nodes : 0, plan_);
   }
   /// A run that the campaign does not count.

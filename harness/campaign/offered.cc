@@ -9,6 +9,7 @@
 #include "harness/run/decided_calls.h"
 #include "harness/store/backend_powers.h"
 #include "harness/store/offers_api.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/store/speaks_exec.h"
 #include "harness/store/takes_turns.h"
 #include "harness/workload/table/gap_table.h"
@@ -76,15 +77,15 @@ Coverage offered_by(Backend& backend, const CampaignOptions& options) {
   coverage.merge({.is_strict = options.limits.strict, .untested = options.limits.untested});
   const FaultPowers powers = powers_of(backend);
   if (powers.api != nullptr) {
-    const TableOffer offer(powers.api->api_offer());
+    const TableOffer offer = offer_of(powers.api);
     add_offer(offer, coverage);
     add_tolerance(offer, faults_of(options.plan.faults), coverage);
   }
   coverage.is_one_seed = powers.api != nullptr && options.plans_evidence && options.runs == 1;
   const LongFaultOptions& long_faults = options.plan.long_faults;
-  if (powers.api != nullptr && long_faults.one_in != 0 && !long_faults.kinds.empty() &&
-      std::ranges::count(methods_in(TableOffer(powers.api->api_offer())), ApiVerb::kBegin,
-                         &Invocation::verb) > 0) {
+  if (long_faults.one_in != 0 && !long_faults.kinds.empty() &&
+      std::ranges::count(methods_in(offer_of(powers.api)), ApiVerb::kBegin, &Invocation::verb) >
+          0) {
     note_gap(coverage.left_out, Gap::kTransactionsUnderLongFaults);
   }
   if (const auto* const program = dynamic_cast<const SpeaksExec*>(&backend)) {

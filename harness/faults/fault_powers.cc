@@ -15,6 +15,7 @@
 #include "harness/store/call.h"
 #include "harness/store/offers_api.h"
 #include "harness/store/owns_folder.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/store/reports_crashes.h"
 #include "harness/store/server_logs.h"
 #include "harness/store/simulated.h"
@@ -34,12 +35,11 @@ constexpr FaultSet kOfStorageCalls{
 
 // What a profile stands for with such a backend; none for other words.
 std::optional<FaultSet> profile_of(std::string_view word, const FaultPowers& powers) {
-  if (word == "default" && has_nodes(powers))
-    return default_network_faults(TableOffer(powers.api->api_offer()));
+  if (word == "default" && has_nodes(powers)) return default_network_faults(offer_of(powers.api));
   if (word == "none" || word == "default") return FaultSet();
   if (word == "light") return kLight & can_undergo(powers);
   if (word != "heavy") return std::nullopt;
-  FaultSet heavy = can_undergo(powers) - kFaultsOnRequest;
+  FaultSet heavy = can_undergo(powers) - kFaultsOutsideProfiles;
   // S3 applies a request once. Only a client library or a proxy that retries it doubles it.
   if (powers.simulation != nullptr) heavy.erase(FaultKind::kDuplicate);
   return heavy;
@@ -90,7 +90,7 @@ std::string_view lacks_for_disk_fault(FaultKind kind, const FaultPowers& powers)
   if (kind == FaultKind::kCorruption) {
     if (disk == nullptr) return "it needs a store made from a folder";
     if (powers.api == nullptr) return "";
-    const std::vector<Invocation> methods = methods_in(TableOffer(powers.api->api_offer()));
+    const std::vector<Invocation> methods = methods_in(offer_of(powers.api));
     return std::ranges::count(methods, ApiVerb::kGet, &Invocation::verb) > 0
                ? ""
                : "it needs put and get";
@@ -114,8 +114,8 @@ FaultPowers with_interfaces(Object& object, FaultPowers powers) {
   return powers;
 }
 
-bool is_map(const Datum& offer) {
-  const std::vector<Invocation> methods = methods_in(TableOffer(offer));
+bool is_map(const TableOffer& offer) {
+  const std::vector<Invocation> methods = methods_in(offer);
   return std::ranges::count(methods, ApiVerb::kPut, &Invocation::verb) > 0 &&
          std::ranges::count(methods, ApiVerb::kGet, &Invocation::verb) > 0;
 }
@@ -146,7 +146,7 @@ FaultPowers powers_of(Backend& backend) {
 }
 
 std::string_view lacks_for(FaultKind kind, const FaultPowers& powers) {
-  if (has_nodes(powers)) return why_not_on_network(kind, TableOffer(powers.api->api_offer()));
+  if (has_nodes(powers)) return why_not_on_network(kind, offer_of(powers.api));
   if (kFaultsOnlyOfNetworks.contains(kind))
     return "it is not a set of nodes on a simulated network";
   if (powers.simulation != nullptr && !kFaultsInsideCalls.contains(kind)) {
@@ -154,8 +154,7 @@ std::string_view lacks_for(FaultKind kind, const FaultPowers& powers) {
     if (kind == FaultKind::kDuplicate) return "in a simulation it needs a SimulatedS3";
     if (kOfStorageCalls.contains(kind)) return "it has no storage call to inject this into";
   }
-  if (kind == FaultKind::kRestartClient && powers.api != nullptr &&
-      !is_map(powers.api->api_offer())) {
+  if (kind == FaultKind::kRestartClient && powers.api != nullptr && !is_map(offer_of(powers.api))) {
     return "it needs put and get";
   }
   if ((kind == FaultKind::kPowerLoss || kind == FaultKind::kIoError ||
@@ -201,7 +200,7 @@ std::string_view lacks_for(FaultKind kind, const FaultPowers& powers) {
 // that a new client does not have. Linearizability makes no such difference between clients.
 std::string_view lacks_for_death_in_call(const FaultPowers& powers, const Declaration& checked) {
   if (powers.api == nullptr) return "it needs a table";
-  const TableOffer offer(powers.api->api_offer_of_run());
+  const TableOffer offer = offer_of_last_run(*powers.api);
   if (!offer.connects) return "all clients share one object; give the table a connect method";
   if (!is_claimed(checked, Guarantee::kRealTime)) return "it needs a linearizable store";
   return offer.contract.needs_sync ? "the store may lose writes that were not synced" : "";
@@ -242,8 +241,6 @@ bool names_all_faults(std::string_view words) {
   return fmt::format(",{},", words).find(",heavy,") != std::string::npos;
 }
 
-bool has_nodes(const FaultPowers& powers) {
-  return powers.api != nullptr && powers.api->api_offer()["network"].is_object();
-}
+bool has_nodes(const FaultPowers& powers) { return offer_of(powers.api).network.has_value(); }
 
 }  // namespace causalcheck

@@ -18,8 +18,8 @@ namespace causalcheck {
 
 /// The kinds that no profile and no default has, because a correct store may fail under them. S3
 /// has listed no stale keys since 2020, and a lease may rely on clocks.
-inline constexpr FaultSet kFaultsOnRequest{FaultKind::kStaleList, FaultKind::kCorruption,
-                                           FaultKind::kBadClock};
+inline constexpr FaultSet kFaultsOutsideProfiles{FaultKind::kStaleList, FaultKind::kCorruption,
+                                                 FaultKind::kBadClock};
 
 /// The kinds that a backend with these powers can undergo.
 [[nodiscard]] FaultSet can_undergo(const FaultPowers& powers);

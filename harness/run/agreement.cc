@@ -14,6 +14,7 @@
 #include "harness/run/interrupted.h"
 #include "harness/run/subscriptions.h"
 #include "harness/store/offers_api.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/store/served_store.h"
 #include "harness/workload/plan/script_rules.h"
 
@@ -26,7 +27,7 @@ constexpr Time kLongestAgreementPause = std::chrono::milliseconds(100);
 /// Whether the adapter says that each client has a connection of its own.
 bool has_own_connections(Backend& backend) {
   if (const OffersApi* const api = powers_of(backend).api) {
-    return api->api_offer()["connects"].is_true();
+    return offer_of(api).connects;
   }
   auto* const checked = dynamic_cast<CheckedBackend*>(&backend);
   const auto* const served =

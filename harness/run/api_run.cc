@@ -14,6 +14,7 @@
 #include "harness/run/response_size.h"
 #include "harness/run/schedule/steady_runtime.h"
 #include "harness/run/settled_reads.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/offer.h"
@@ -97,7 +98,7 @@ bool is_in_own_model(const ApiCall& call) {
 std::size_t items_in(const ApiCall& call) { return call.invocation.arguments.at(0).items().size(); }
 
 void record_opening(const Plan& plan, const OffersApi& api, Recorder& recorder) {
-  const TableOffer offer(api.api_offer_of_run());
+  const TableOffer offer = offer_of_last_run(api);
   ApiCall opening{{ApiVerb::kOpen, {}, Datum::of_list({chosen_options(offer, plan.options)})},
                   {ApiReply::Status::kOk, offer.json},
                   0,

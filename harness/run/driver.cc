@@ -21,7 +21,7 @@ bool fits_in_stretch(const ScriptEntry& entry, const TableOffer& offer) {
 
 // After a lost stretch the reads are made once and one by one, to find the call that was fatal.
 bool settles_apart(const Plan& plan, const DriverFacts& facts) {
-  return facts.offer.settles && !facts.has_lost_stretch &&
+  return facts.offer.library.settles && !facts.has_lost_stretch &&
          settle_in(plan.script) < plan.script.size();
 }
 

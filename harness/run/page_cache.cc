@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "checker/model/contract.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
@@ -25,8 +26,8 @@ bool may_show_data(const ScriptEntry& entry) {
 bool can_keep_page_cache(const Plan& plan, const OffersApi* api, const Declaration& declared) {
   if (plan.choices && !plan.keeps_page_cache) return false;
   if (!faults_of(plan.faults).contains(FaultKind::kPowerLoss)) return false;
-  const Datum offer = api != nullptr && is_of_api(plan.script) ? api->api_offer_of_run() : Datum();
-  const model::Contract contract = model::contract_of(TableOffer(offer), declared);
+  const model::Contract contract = model::contract_of(
+      api != nullptr && is_of_api(plan.script) ? offer_of_last_run(*api) : TableOffer(), declared);
   if (is_claimed(declared, Guarantee::kRealTime) && !contract.needs_sync) return true;
   if (plan.script.empty()) return false;
   if (contract.sees_latest() && std::ranges::all_of(plan.script, &suits_model_of_map)) return true;

@@ -11,7 +11,7 @@ constexpr std::size_t kListedBytesMax = std::size_t{32} << 20U;  // half of what
 std::size_t json_bytes_of(const Datum& datum) {
   std::size_t bytes = 4 + datum.text().size();
   for (const Datum& item : datum.items()) bytes += json_bytes_of(item);
-  for (const auto& [name, member] : datum.members()) bytes += json_bytes_of(member);
+  for (const Datum& part : datum.names_and_values()) bytes += json_bytes_of(part);
   return bytes;
 }
 

@@ -21,6 +21,7 @@
 #include "harness/run/page_cache.h"
 #include "harness/run/run_parts.h"
 #include "harness/run/schedule/watchdog.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/store/point_channel.h"
 #include "harness/store/simulated.h"
 #include "harness/support/current_exception.h"
@@ -72,8 +73,8 @@ void waive_all_but_integrity(Declaration& declared) {
 
 // `recorded` is the run to make again, or null.
 RunResult Runner::Parts::run(const Plan& plan, const History* recorded, Guide* guide) {
-  if (remote_ != nullptr) {
-    remote_run_ = remote_->run(plan, options_, [this] { ++progress_; });
+  if (powers_.remote != nullptr) {
+    remote_run_ = powers_.remote->run(plan, options_, [this] { ++progress_; });
     remote_run_.result.reach = reach_;  // even if it was interrupted
     return remote_run_.result;
   }
@@ -144,7 +145,7 @@ RunResult Runner::Parts::run_undisturbed(const Plan& plan, const History* record
   // An error may be the very failure that is being shrunk.
   const bool has_failed = result.failure || result.report.cut_off ||
                           (!result.errors.empty() && !options_.shares_process);
-  if (has_failed && !abandoned_ && disk_ != nullptr && disk_->give_up_reuse()) {
+  if (has_failed && !abandoned_ && disk() != nullptr && disk()->give_up_reuse()) {
     const std::string problem = result.failure ? result.failure->text
                                 : result.errors.empty()
                                     ? result.report.why
@@ -196,7 +197,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   is_described_ = false;
   recovery_ = {};
   excuses_.clear();
-  if (on_threads_) allowance_ = watchdog_allowance(plan, user_backend_, recovery_limit_);
+  if (on_threads_) allowance_ = watchdog_allowance(plan, user_backend_, recovery_limit());
   const PointChannel::Run under_way;
   result.failure = drive(plan, recorded, guide);
   if (abandoned_) return result;
@@ -287,12 +288,12 @@ void Runner::Parts::prepare_faults(const Plan& plan, const History* recorded) {
     cluster_->expect_faults(kinds_of_long_faults(plan), !is_drawn);
     if (plan.long_fault && plan.long_fault->needs_new_cluster) cluster_->replace_at_reset();
   }
-  if (disk_ == nullptr) return;
+  if (disk() == nullptr) return;
   // A replay gets a new process, as it does in a new campaign.
   const bool is_candidate =
       options_.shares_process && !plan.script.empty() && faults_of_run(plan).empty();
-  disk_->prepare(faults_of_run(plan), (is_drawn || is_candidate) && !meets_disk_faults(plan) &&
-                                          !reopens_in_new_process(plan));
+  disk()->prepare(faults_of_run(plan), (is_drawn || is_candidate) && !meets_disk_faults(plan) &&
+                                           !reopens_in_new_process(plan));
 }
 
 // What the run of `plan` is checked against, once the backend has been reset for it.
@@ -306,12 +307,12 @@ Declaration Runner::Parts::declaration_of(const Plan& plan) const {
     checked = with_contract(checked, offer["contract"]);
   if (folder_ != nullptr && !(faults_of(plan.faults) & kFaultsOfFolder).empty())
     checked.claims.insert(Guarantee::kAvailability);
-  if (disk_ == nullptr || !faults_of(plan.faults).contains(FaultKind::kCorruption) ||
-      disk_->disk_traits().detects_corruption) {
+  if (disk() == nullptr || !faults_of(plan.faults).contains(FaultKind::kCorruption) ||
+      disk()->disk_traits().detects_corruption) {
     return checked;
   }
   // The model holds a table to its claims until the damage.
-  if (info_.api_options && !TableOffer(offer).connects) {
+  if (info_.api_options && !offer_of_last_run(*api_).connects) {
     checked.waived.insert(Guarantee::kNoLostWrites);
   } else {
     waive_all_but_integrity(checked);
@@ -352,7 +353,7 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
                       "the script has a hold, which needs a simulation "
                       "(docs/reference/simulation.md#small-programs)"};
   }
-  if (!offer_.takes_points && has_points(plan.script)) {
+  if (!offer_.library.takes_points && has_points(plan.script)) {
     return RunFailure{Kind::kBackend,
                       "the script has buggify, which needs a table and the library that comes "
                       "with this program"};
@@ -453,7 +454,7 @@ std::optional<RunFailure> Runner::Parts::new_misuse() {
 
 // A plan without `records_calls` gets calls only to name its methods and values in explanations.
 const History& Runner::Parts::history() {
-  if (remote_ != nullptr) return remote_run_.history;
+  if (powers_.remote != nullptr) return remote_run_.history;
   const bool is_plain = recorder_.variants().empty() && recorder_.unusual_values().empty();
   if (abandoned_ || (!recorded_.records_calls && is_plain) || std::exchange(is_described_, true)) {
     return recorder_.history();
@@ -478,7 +479,7 @@ LastRun Runner::Parts::last_run() {
           on_threads_,
           folder_ != nullptr,
           simulation_ != nullptr,
-          remote_ == nullptr ? nullptr : &remote_run_};
+          powers_.remote == nullptr ? nullptr : &remote_run_};
 }
 
 const FaultTimeline* Runner::Parts::fault_timeline() const {

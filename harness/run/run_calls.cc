@@ -101,10 +101,10 @@ void Runner::Parts::require_recovery(const Plan& plan) {
       (simulation_ != nullptr && has_older_simulation(plan)))
     return;
   const EndingRule ending = ending_of(history, {simulation_ != nullptr, info_.call_timeout,
-                                                std::max(recovery_limit_, faults->catch_up())});
+                                                std::max(recovery_limit(), faults->catch_up())});
   if (ending.excuse) note_gap(excuses_, *ending.excuse);
   if (ending.calls.empty()) return;
-  if (!offer_.settles) return note_gap(excuses_, Gap::kProgressAfterFaults);
+  if (!offer_.library.settles) return note_gap(excuses_, Gap::kProgressAfterFaults);
   // An error that no fault excuses is a failure already.
   if (model::first_unexplained(history) != nullptr ||
       model::first_broken_call(history, model::contract_of(offer_in(history), history.declared)))
@@ -186,7 +186,7 @@ bool Runner::Parts::record_failed_recovery(const Plan& plan, bool ended_well) {
   if (faults->problem() && !found_it_gone) return false;
   const std::optional<Time> healed = faults->healed_at();
   if (!healed) return false;
-  const Time limit = std::max(recovery_limit_, cluster_ == nullptr ? faults->catch_up() : Time());
+  const Time limit = std::max(recovery_limit(), cluster_ == nullptr ? faults->catch_up() : Time());
   recovery_ =
       await_recovery(user_backend_, {info_, bare_history(), ended_well, limit,
                                      scheduler_.current().now() - *healed, faults->not_injected()});

@@ -25,6 +25,7 @@
 #include "harness/store/offers_api.h"
 #include "harness/store/overlap_counter.h"
 #include "harness/store/owns_folder.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/store/reports_crashes.h"
 #include "harness/store/simulated.h"
 #include "harness/workload/table/gap_table.h"
@@ -45,13 +46,13 @@ class Runner::Parts {
   [[nodiscard]] LastRun last_run();
   [[nodiscard]] const History& history();
   [[nodiscard]] const History& bare_history() const {
-    return remote_ != nullptr ? remote_run_.history : recorder_.history();
+    return powers_.remote != nullptr ? remote_run_.history : recorder_.history();
   }
   [[nodiscard]] const std::vector<std::uint32_t>& consumed() const {
-    return remote_ != nullptr ? remote_run_.consumed : scheduler_.consumed();
+    return powers_.remote != nullptr ? remote_run_.consumed : scheduler_.consumed();
   }
   [[nodiscard]] std::string network_log() const {
-    if (remote_ != nullptr) return remote_run_.network_log;
+    if (powers_.remote != nullptr) return remote_run_.network_log;
     return clients_.was_on_wire() ? clients_.faults()->network_log() : std::string();
   }
   [[nodiscard]] const LongFaultDriver* long_fault() const {
@@ -84,6 +85,12 @@ class Runner::Parts {
   [[nodiscard]] DriverFacts driver_facts(const History* recorded) const {
     return {offer_, simulation_ != nullptr, recorded != nullptr, has_lost_stretch_};
   }
+  [[nodiscard]] DiskFaults* disk() const {
+    return folder_ == nullptr ? nullptr : folder_->disk_faults();
+  }
+  [[nodiscard]] Time recovery_limit() const {
+    return recovery_limit_of(options_, times_, cluster_);
+  }
   [[nodiscard]] Declaration declaration_of(const Plan& plan) const;
   void prepare_faults(const Plan& plan, const History* recorded);
   void require_recovery(const Plan& plan);
@@ -103,21 +110,18 @@ class Runner::Parts {
   ViewReporter* const views_ = dynamic_cast<ViewReporter*>(&user_backend_);
   const ReportsCrashes* const reporter_ = powers_.reports_crashes;
   OwnsFolder* const folder_ = powers_.folder;
-  DiskFaults* const disk_ = folder_ == nullptr ? nullptr : folder_->disk_faults();
   OwnsCluster* const cluster_ = dynamic_cast<OwnsCluster*>(&user_backend_);
-  RunsRemotely* const remote_ = powers_.remote;
   const HasBlindSpots* const blind_ =
       folder_ != nullptr ? folder_ : dynamic_cast<const HasBlindSpots*>(&user_backend_);
   Simulated* const simulation_ = powers_.simulation;
   OffersApi* const api_ = powers_.api;
-  const TableOffer offer_{api_ == nullptr ? Datum() : api_->api_offer()};
+  const TableOffer offer_ = offer_of(api_);
   const TestReach reach_ = reach_of(user_backend_);
   const BackendDeclaration declared_ = backend_.declare();
   const bool on_threads_ = declared_.execution == Execution::kThreads;
 
   const RunnerOptions options_;
   const CascadeTimes times_ = times_of(options_, on_threads_, reach_.simulated);
-  const Time recovery_limit_ = recovery_limit_of(options_, times_, cluster_);
   std::atomic<std::uint64_t> progress_{0};  // other than that of the clients
   RunInfo info_{};
   RunScheduler scheduler_{on_threads_ ? std::optional(limits_of(options_, cluster_))

@@ -12,6 +12,7 @@
 #include "checker/model/contract.h"
 #include "harness/run/retries.h"
 #include "harness/run/schedule/steady_runtime.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/offer.h"
 #include "harness/workload/table/probing_calls.h"
@@ -57,7 +58,7 @@ bool reads_node(const ApiCall& call) { return call.invocation.verb == ApiVerb::k
 
 // A connection that has failed may stay broken.
 Result<void> renew_connections(const std::set<ClientId>& clients, OffersApi& api) {
-  if (!TableOffer(api.api_offer_of_run()).takes_tokens.has_value()) return {};
+  if (!offer_of_last_run(api).takes_tokens.has_value()) return {};
   std::vector<ApiCall> calls;
   for (const ClientId client : clients) {
     calls.push_back(
@@ -79,7 +80,7 @@ class SettledReads {
   /// The calls to record, numbered from 1.
   Result<std::vector<ApiCall>> make(const AgreementLimits& limits, Simulated* simulation) && {
     const bool may_lag =
-        !model::contract_of(TableOffer(api_.api_offer_of_run()), history_.declared).sees_latest();
+        !model::contract_of(offer_of_last_run(api_), history_.declared).sees_latest();
     const bool is_damaged = std::ranges::count(history_.faults, to_string(FaultKind::kCorruption),
                                                &FaultWindow::kind) > 0;
     const bool compares_nodes = is_claimed(history_.declared, Guarantee::kConvergence) &&
@@ -143,6 +144,14 @@ class SettledReads {
   Result<void> outcome_{};
 };
 
+/// Makes `calls` as `client`, on a new connection. Errors: of make_calls.
+Result<std::vector<ApiCall>> make_anew(ClientId client, std::vector<ApiCall> calls,
+                                       OffersApi& api) {
+  if (Result<void> renewed = renew_connections({client}, api); !renewed) return renewed.error();
+  for (ApiCall& call : calls) call.client = client;
+  return make_in_sequence(std::move(calls), api);
+}
+
 /// Errors: of make_calls.
 Result<bool> is_no_follower(const RequiredCall& required, OffersApi& api) {
   if (required.puts_of_same_keys.empty()) return false;
@@ -161,8 +170,7 @@ Result<bool> is_no_follower(const RequiredCall& required, OffersApi& api) {
 Result<std::optional<ApiCall>> failure_of(const RequiredCall& required, OffersApi& api) {
   std::optional<ApiCall> failure;
   for (const ClientId client : required.clients) {
-    if (Result<void> renewed = renew_connections({client}, api); !renewed) return renewed.error();
-    Result<std::vector<ApiCall>> made = make_in_sequence({{required.invocation, {}, client}}, api);
+    Result<std::vector<ApiCall>> made = make_anew(client, {{required.invocation}}, api);
     if (made.has_error()) return made.error();
     ApiCall& call = made->front();
     if (required.may_reject ? !call.reply.is_unknown() : !lacks_answer(call))
@@ -177,10 +185,7 @@ Result<std::optional<ApiCall>> failure_of(const RequiredCall& required, OffersAp
 }
 
 Result<void> probe_table_at(ClientId client, OffersApi& api) {
-  if (Result<void> renewed = renew_connections({client}, api); renewed.has_error()) return renewed;
-  std::vector<ApiCall> calls = probing_calls(TableOffer(api.api_offer_of_run()));
-  for (ApiCall& call : calls) call.client = client;
-  const auto made = make_in_sequence(std::move(calls), api);
+  const auto made = make_anew(client, probing_calls(offer_of_last_run(api)), api);
   if (made.has_error()) return made.error();
   for (const ApiCall& call : *made) {
     // An operation of the user's may be refused for its arguments.
@@ -238,7 +243,7 @@ std::optional<std::string> call_that_keeps_failing(const EndingRule& ending, Off
       const std::string when =
           loops ? fmt::format("in {} tries", hangs)
                 : fmt::format("{:g} s", std::chrono::duration<double>(ending.limit).count());
-      const bool connects = TableOffer(api.api_offer_of_run()).connects;
+      const bool connects = offer_of_last_run(api).connects;
       return fmt::format("{} after the last fault has ended, {}{}{}", when,
                          invocation_text(call.invocation),
                          connects ? " of " + client_label(call.client) : "", outcome_text(call));
@@ -248,7 +253,7 @@ std::optional<std::string> call_that_keeps_failing(const EndingRule& ending, Off
 }
 
 Result<void> probe_table(OffersApi& api, std::size_t clients) {
-  const TableOffer offer(api.api_offer());
+  const TableOffer offer = offer_of(&api);
   if (!offer.takes_stretches) return {};
   Result<void> first = probe_table_at(0, api);
   for (ClientId client = 1; first.has_error() && offer.connects && client < clients; ++client) {

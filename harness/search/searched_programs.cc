@@ -10,6 +10,7 @@
 #include "harness/store/key_value/key_value_backend.h"
 #include "harness/store/object_log/object_log.h"
 #include "harness/store/offers_api.h"
+#include "harness/store/parsed_offers.h"
 
 namespace causalcheck {
 namespace {
@@ -105,8 +106,7 @@ Attempt<SearchedPrograms> programs_for(Backend& backend, const CampaignOptions& 
     const Attempt<void> added = add_races(backend, options, scope, programs);
     if (!added) return added.error();
   }
-  if (scope.only_race.empty() &&
-      (table == nullptr || TableOffer(table->api_offer()).takes_cascade)) {
+  if (scope.only_race.empty() && (table == nullptr || offer_of(table).takes_cascade)) {
     Attempt<std::vector<CallProgram>> plain = plain_programs(backend, options, scope);
     if (!plain) return plain.error();
     for (CallProgram& lists : *plain) programs.all.push_back({std::move(lists)});

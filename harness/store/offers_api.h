@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "checker/history.h"
 #include "checker/invocation.h"
 #include "harness/store/runtime.h"
 #include "harness/support/result.h"
@@ -55,6 +56,12 @@ class OffersApi {
 
   /// Null if the store can have no named points. It is valid until the next reset.
   [[nodiscard]] virtual PointChannel* points() { return nullptr; }
+
+ private:
+  friend TableOffer offer_of(const OffersApi* api);
+  friend TableOffer offer_of_last_run(const OffersApi& api);
+  mutable ParsedOffer parsed_{};
+  mutable ParsedOffer parsed_of_run_{};
 };
 
 }  // namespace causalcheck

@@ -67,10 +67,12 @@ class RunningFile {
   RunningFile& operator=(const RunningFile&) = delete;
 
   /// Not synced: it is to outlive the process, not the machine.
-  [[nodiscard]] bool write(const std::string& line) const {
+  [[nodiscard]] bool write(const std::string& line) {
     if (file_ < 0) return false;
     const ssize_t written = ::pwrite(file_, line.data(), line.size(), 0);
-    return written == static_cast<ssize_t>(line.size()) && ::ftruncate(file_, written) == 0;
+    const bool is_shorter = line.size() < std::exchange(size_, line.size());
+    return written == static_cast<ssize_t>(line.size()) &&
+           (!is_shorter || ::ftruncate(file_, written) == 0);
   }
   /// What a process that died left there.
   [[nodiscard]] const std::string& left_behind() const { return left_behind_; }
@@ -81,6 +83,7 @@ class RunningFile {
   std::string path_;
   std::string left_behind_{};
   int file_ = -1;
+  std::size_t size_ = SIZE_MAX;  // of the file, at most
 };
 
 /// A test that lists claims in its options has named them, as `--claim` does.
@@ -321,7 +324,7 @@ CampaignResult explore_for_test(CampaignOptions campaign, const BackendTestOptio
                                 bool begins_small,
                                 const std::function<void(const std::string&)>& say) {
   show_shrinking(campaign, say);
-  const RunningFile running(campaign.out, campaign.plan.backend);
+  RunningFile running(campaign.out, campaign.plan.backend);
   if (!running.left_behind().empty()) {
     say("The last process of this test died in: " + running.left_behind());
   }

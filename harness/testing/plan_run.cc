@@ -13,6 +13,7 @@
 #include "harness/run/run.h"
 #include "harness/store/backend_powers.h"
 #include "harness/store/offers_api.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/support/current_exception.h"
 #include "harness/support/text/words.h"
 #include "harness/testing/table_plans.h"
@@ -32,7 +33,7 @@ PlanRun run_on(Runner& runner, const Plan& plan) {
 }
 
 /// A script of all verbs in `offer`, with the seed and the sizes of `like`.
-PlanRun run_script_like(const Plan& like, const Datum& offer, Runner& runner) {
+PlanRun run_script_like(const Plan& like, const TableOffer& offer, Runner& runner) {
   const PlanOptions options{.clients = like.clients,
                             .topics = like.topics,
                             .events = like.events,
@@ -49,8 +50,8 @@ PlanRun run_plan(const BackendMaker& make, const Plan& plan) {
   const OffersApi* const table = powers_of(**backend).api;
   Runner runner(*std::move(backend), RunnerOptions{});
   if (table == nullptr || !plan.script.empty() || plan.choices) return run_on(runner, plan);
-  const Datum& offer = table->api_offer();
-  if (!TableOffer(offer).needs_cascades) return run_script_like(plan, offer, runner);
+  const TableOffer offer = offer_of(table);
+  if (!offer.library.needs_cascades) return run_script_like(plan, offer, runner);
   PlanRun cascade = run_on(runner, plan);
   if (cascade.report.verdict == Verdict::kBreaks || runner.abandoned()) return cascade;
   PlanRun script = run_script_like(plan, offer, runner);

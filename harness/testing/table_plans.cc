@@ -4,7 +4,7 @@
 
 namespace causalcheck {
 
-TablePlans::TablePlans(Runner& runner, const Datum& offer)
+TablePlans::TablePlans(Runner& runner, const TableOffer& offer)
     : planner_(offer, [&runner](const Plan& plan) {
         return runner.abandoned() || runner.run(plan).failure ? nullptr : &runner.bare_history();
       }) {}

@@ -12,7 +12,7 @@ namespace causalcheck {
 class TablePlans {
  public:
   /// `runner` makes the trials that find the store's limits. It outlives this object.
-  TablePlans(Runner& runner, const Datum& offer);
+  TablePlans(Runner& runner, const TableOffer& offer);
 
   [[nodiscard]] Plan draw(const PlanOptions& options, std::uint64_t seed);
   [[nodiscard]] ApiPlanner& planner() { return planner_; }

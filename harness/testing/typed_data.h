@@ -126,11 +126,14 @@ Datum to_datum(Given&& given) {
     const char* const text = given;
     return text == nullptr ? Datum() : Datum(text);
   } else if constexpr (BufferOf<T, char>) {
-    return std::string(given.data(), given.size());
+    return Datum::of_text({given.data(), static_cast<std::size_t>(given.size())});
   } else if constexpr (BufferOf<T, unsigned char> || BufferOf<T, std::byte>) {
     return of_bytes(given.data(), given.size());
   } else if constexpr (kIs<T, std::pair>) {
-    return Datum::of_list({typed_data::to_datum(given.first), typed_data::to_datum(given.second)});
+    std::vector<Datum> both(2);
+    both[0] = typed_data::to_datum(given.first);
+    both[1] = typed_data::to_datum(given.second);
+    return Datum::of_list(std::move(both));
   } else if constexpr (kIs<T, std::variant>) {
     return std::visit([](auto& one) { return typed_data::to_datum(one); }, given);
   } else if constexpr (requires {
@@ -202,6 +205,7 @@ T from_datum(const Datum& datum) {
             from_datum<typename T::second_type>(datum.at(1))};
   } else if constexpr (kIs<T, std::vector>) {
     T items;
+    items.reserve(datum.items().size());
     for (const Datum& item : datum.items())
       items.push_back(from_datum<typename T::value_type>(item));
     return items;

@@ -1,5 +1,5 @@
 causalcheck_add_tests(NAME exec_tests SANITIZED
-  SOURCES fuzz_exec.h
+  SOURCES fuzz_exec.h packed_calls_test.cc
   THREADS child_test.cc exec_examples_test.cc exec_input_test.cc exec_replay_test.cc exec_server_test.cc exec_test.cc
   LONG exec_replay_test.cc
   DEPS causalcheck::adapter_exec causalcheck::adapters causalcheck::harness

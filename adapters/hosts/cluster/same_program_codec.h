@@ -14,6 +14,7 @@
 #include "checker/call_failure.h"
 #include "checker/datum.h"
 #include "checker/error_facts.h"
+#include "checker/history.h"
 #include "checker/verdict.h"
 #include "harness/campaign/shards/members.h"
 #include "harness/workload/cascade/latency.h"
@@ -33,6 +34,7 @@ class Encoder {
       bytes += value;
     } else if constexpr (std::is_same_v<Value, Datum>) {
       add_datum(value);
+    } else if constexpr (std::is_same_v<Value, ParsedOffer>) {  // the receiver parses it again
     } else if constexpr (std::is_same_v<Value, CallTally>) {
       add(value.buckets());
       add(value.failed);
@@ -91,6 +93,8 @@ class Decoder {
       value = take_bytes(next<std::size_t>());
     } else if constexpr (std::is_same_v<Value, Datum>) {
       value = next_datum();
+    } else if constexpr (std::is_same_v<Value, ParsedOffer>) {
+      value = {};
     } else if constexpr (std::is_same_v<Value, CallTally>) {
       value.set_buckets(next<std::vector<std::uint64_t>>());
       take(value.failed);

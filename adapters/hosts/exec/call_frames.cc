@@ -7,6 +7,7 @@
 #include "checker/error_facts.h"
 #include "checker/visible.h"
 #include "harness/backend.h"
+#include "harness/formats/json/packed_data.h"
 #include "harness/store/table/store_error.h"
 #include "harness/support/secrets.h"
 #include "harness/support/text/words.h"
@@ -36,6 +37,31 @@ ApiCall api_call_of(const Datum& call) {
   made->on = call.at(4);
   made->handle = static_cast<std::uint32_t>(call.at(5).number());
   return {*std::move(made), {}, client_index(call.at(0).text()).value_or(0)};
+}
+
+void pack_call(const Invocation& call, ClientId client, std::string& out) {
+  pack_count(static_cast<std::uint64_t>(call.verb), out);
+  pack(call.way.empty() ? Datum() : Datum::of_text(call.way), out);
+  pack(call.arguments, out);
+  pack(call.on, out);
+  pack_count(call.handle, out);
+  pack_count(client, out);
+}
+
+std::vector<ApiCall> unpack_calls(std::string_view bytes) {
+  std::vector<ApiCall> calls;
+  for (PackedReader in(bytes); !in.is_done();) {
+    const std::uint64_t verb = in.count();
+    if (verb >= kApiVerbs.size()) throw std::invalid_argument("a packed call has an unknown verb");
+    ApiCall& call = calls.emplace_back();
+    call.invocation.verb = static_cast<ApiVerb>(verb);
+    if (const Datum way = in.datum(); way.is_text()) call.invocation.way = way.text();
+    call.invocation.arguments = in.datum();
+    call.invocation.on = in.datum();
+    call.invocation.handle = static_cast<std::uint32_t>(in.count());
+    call.client = static_cast<ClientId>(in.count());
+  }
+  return calls;
 }
 
 std::vector<Datum> with_problem(std::vector<Datum> row, const ApiReply& reply) {

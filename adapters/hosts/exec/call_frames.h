@@ -1,8 +1,10 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "checker/history.h"
@@ -16,6 +18,16 @@ void write_api_call(JsonWriter& out, const Invocation& call, ClientId client,
                     bool has_revisions = false);
 /// Throws std::invalid_argument.
 [[nodiscard]] ApiCall api_call_of(const Datum& call);
+
+/// A store in C++ takes stretches without JSON, if its hello has this number as `packed_calls`.
+/// Verbs go by their places, so a new one changes it.
+inline constexpr std::uint64_t kPackedCallsVersion = 1000 + kApiVerbs.size();
+/// In such a request and its response, this byte follows the JSON, and packed data follow it.
+inline constexpr char kPackedMark = '\x1E';
+
+void pack_call(const Invocation& call, ClientId client, std::string& out);
+/// Throws std::invalid_argument.
+[[nodiscard]] std::vector<ApiCall> unpack_calls(std::string_view bytes);
 
 /// `row`, and then the status, text, place and facts of `reply`.
 [[nodiscard]] std::vector<Datum> with_problem(std::vector<Datum> row, const ApiReply& reply);

@@ -19,6 +19,7 @@
 #include "harness/report/annotation.h"
 #include "harness/store/call_breakpoint.h"
 #include "harness/store/output_marks.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/store/point_channel.h"
 #include "harness/store/table/store_error.h"
 #include "harness/support/files/files.h"
@@ -88,13 +89,13 @@ void take_problems(const Datum& problems, std::span<ApiCall> calls) {
 }
 
 /// Names the options that differ from their defaults.
-Error with_options(Error error, const Datum& offer,
+Error with_options(Error error, const TableOffer& offer,
                    const std::map<std::string, std::uint32_t>& options) {
   if (options.empty()) return error;
   // The frames of an error follow its first line.
   error.text.insert(
       error.facts ? std::min(error.text.find('\n'), error.text.size()) : error.text.size(),
-      "; with the options " + brief_text(chosen_options(TableOffer(offer), options)));
+      "; with the options " + brief_text(chosen_options(offer, options)));
   return error;
 }
 
@@ -182,7 +183,7 @@ Result<void> ExecApi::reset(const RunInfo& run, std::chrono::nanoseconds wait) {
   const Result<void> opened = guard_->open_store(
       run, [&](const std::string& prefix) { return open_store(run, prefix, wait); },
       [this](std::span<ApiCall> calls) { return send_between_runs(calls); });
-  if (opened.has_error()) return with_options(opened.error(), offer_, *run.api_options);
+  if (opened.has_error()) return with_options(opened.error(), offer_of(this), *run.api_options);
   // A call has had its whole timeout already. This run only shows which one it was.
   if (repeats_lost_stretch_ && has_silent_stretch_) {
     call_timeout_ = std::min(std::max(kLocatedHangLeast, 3 * longest_stretch_), run.call_timeout);
@@ -235,7 +236,7 @@ Result<std::size_t> ExecApi::send_between_runs(std::span<ApiCall> calls) {
   const auto send_one = [&](std::span<ApiCall> one) {
     return send(kSessionBetweenRuns, one, wait);
   };
-  Result<std::size_t> made = TableOffer(offer_).takes_stretches
+  Result<std::size_t> made = offer_of(this).takes_stretches
                                  ? send(0, calls, wait)
                                  : send_in_session(channel_, wait, calls, send_one);
   if (made.has_value() && has_hung_) made = Error(ErrorCode::kDeadline, model::kNoReturn);
@@ -278,13 +279,20 @@ Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> call
       out.key("points").datum(orders);
     out.key("call_timeout_ms")
         .number(std::chrono::ceil<std::chrono::milliseconds>(call_timeout_).count());
+    // The request for one call stays readable, since the message of a hang quotes it.
+    const bool packs = calls.size() > 1 && channel_.takes_packed_calls();
+    std::string packed;
+    const auto add = [&](const Invocation& call, ClientId client) {
+      return packs ? pack_call(call, client, packed)
+                   : write_api_call(out, call, client, has_revisions);
+    };
     out.key("calls").open('[');
     for (const ApiCall& call : calls) {
       const ApiVerb verb = call.invocation.verb;
       if (verb == ApiVerb::kGetAt || verb == ApiVerb::kReopen) {
-        write_api_call(out, as_program_takes(call).invocation, call.client);
+        add(as_program_takes(call).invocation, call.client);
       } else {
-        write_api_call(out, call.invocation, call.client, has_revisions);
+        add(call.invocation, call.client);
       }
     }
     out.close(']');
@@ -293,7 +301,9 @@ Result<std::size_t> ExecApi::send(std::uint64_t session, std::span<ApiCall> call
     } else if (const Datum order = order_of(calls); !order.is_null()) {
       out.key("order").raw(order.json());
     }
-    return finish_line(out);
+    if (!packs) return finish_line(out);
+    out.close('}');
+    return out.take() + kPackedMark + std::move(packed) + '\n';
   });
   if (answer.has_error()) {
     if (answer.error().code != ErrorCode::kUnavailable)
@@ -429,8 +439,8 @@ Result<Datum> ExecApi::step_model(double state, std::span<const ApiCall> calls) 
     JsonWriter out = begin_request(id, "model");
     out.key("state").raw(Datum::of_number(state).json());
     out.key("calls").open('[');
-    for (const ApiCall& call : guard_->as_sent(calls))
-      write_api_call(out, call.invocation, call.client);
+    for (const ApiCall& call : calls)
+      write_api_call(out, guard_->as_sent(call.invocation), call.client);
     out.close(']');
     return finish_line(out);
   });

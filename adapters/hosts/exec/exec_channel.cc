@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "adapters/hosts/exec/call_frames.h"
 #include "adapters/hosts/exec/lock_step/step_protocol.h"
 #include "adapters/support/servers/outside_end.h"
 #include "harness/campaign/runner_report.h"
@@ -64,9 +65,9 @@ std::string indented(std::string_view words) {
   }
 }
 
-// Without its end.
+// Without its end and its packed calls.
 std::string request_shown(std::string_view line) {
-  return shown(line.substr(0, line.size() - 1), kLineShownMax);
+  return shown(line.substr(0, std::min(line.find(kPackedMark), line.size() - 1)), kLineShownMax);
 }
 
 /// How the process of a test has failed, with enough of its output to show the assertion.
@@ -491,6 +492,7 @@ void ExecChannel::take_line(const std::string& line) {
   if (line.size() > Child::kLineBytesMax) return break_off(line, Child::kLineTooLong);
   Attempt<ExecFrame> frame = parse_frame(line);
   if (!frame) return break_off(line, frame.error().text);
+  if (frame->hello && frame->hello->takes_packed_calls) packing_command_ = command_;
   if (!frame->id) {
     const auto session = delivered_.find(frame->session);
     // A session that was closed may still have something under way.

@@ -99,6 +99,8 @@ class ExecChannel {
   /// From here on the child is a store that the caller restarts and reports on. It hangs when any
   /// one request stays unanswered, and a deadlock is noticed at once. While no request is open.
   void host_store(Gate* gate, Launch launch);
+  /// Whether a child with the current command has said so in its hello.
+  [[nodiscard]] bool takes_packed_calls() const { return packing_command_ == command_; }
   /// The sessions that were added to this child and not removed.
   [[nodiscard]] std::vector<std::uint64_t> sessions() const;
   /// None while it runs.
@@ -237,6 +239,7 @@ class ExecChannel {
 
   const std::string spec_;
   std::string command_;
+  std::optional<std::string> packing_command_{};
   const std::chrono::milliseconds patience_;
   Carrier* carrier_ = nullptr;
   ChildSetup setup_{};

@@ -6,9 +6,11 @@
 #include <array>
 #include <cmath>
 #include <nlohmann/json.hpp>
+#include <stdexcept>
 #include <utility>
 
 #include "adapters/hosts/exec/adapter_line.h"
+#include "adapters/hosts/exec/call_frames.h"
 #include "adapters/hosts/exec/lock_step/step_protocol.h"
 #include "adapters/hosts/exec/request_writer.h"
 #include "checker/claims.h"
@@ -18,6 +20,7 @@
 #include "harness/formats/json/json_datum.h"
 #include "harness/formats/json/json_node.h"
 #include "harness/formats/json/json_text.h"
+#include "harness/formats/json/packed_data.h"
 #include "harness/run/record/call_session.h"
 #include "harness/support/secrets.h"
 #include "harness/support/text/base64.h"
@@ -211,6 +214,7 @@ ExecHello hello_in_line(const JsonNode& line) {
   take_powers(line, hello);
   hello.pairs_clients = line["pairs_clients"].parsed() == true;
   hello.remounts = line["remounts"].parsed() == true;
+  hello.takes_packed_calls = line["packed_calls"].parsed() == kPackedCallsVersion;
   hello.detects_corruption = line["detects_corruption"].parsed() == true;
   hello.gaps.is_strict = line["strict"].parsed() == true;
   if (line["untested"].parsed().is_array()) line["untested"].read(hello.gaps.untested);
@@ -348,6 +352,17 @@ std::optional<ExecFrame> api_frame_in(std::string_view line) {
   return ExecFrame{.id = static_cast<std::uint64_t>(id), .api = all["api"]};
 }
 
+/// `line` has kPackedMark at `mark`.
+Attempt<ExecFrame> packed_frame_in(std::string_view line, std::size_t mark) {
+  Attempt<ExecFrame> frame = parse_frame(line.substr(0, mark));
+  try {
+    if (frame) frame->api = PackedReader(line.substr(mark + 1)).datum();
+  } catch (const std::invalid_argument& problem) {
+    return Refusal::because(problem.what());
+  }
+  return frame;
+}
+
 }  // namespace
 
 std::string hello_line(const ExecCall& call) {
@@ -457,6 +472,8 @@ std::string node_line(const ExecCall& call, std::string_view op, std::string_vie
 }
 
 Attempt<ExecFrame> parse_frame(std::string_view line) {
+  if (const std::size_t mark = line.find(kPackedMark); mark != std::string_view::npos)
+    return packed_frame_in(line, mark);
   if (std::optional<ExecFrame> frame = api_frame_in(line)) return *std::move(frame);
   const json parsed = parse_adapter_line(line);
   if (!parsed.is_object()) return Refusal::because("expected one JSON object on a line of its own");

@@ -116,6 +116,7 @@ struct ExecHello {
   bool remounts = false;       // it answers `unmount` and `mount`
   bool detects_corruption = false;
   SpeaksExec::Gaps gaps{};
+  bool takes_packed_calls = false;
 };
 
 /// What the answer to a request has to have, when its outcome is ok: without it "there is nothing"

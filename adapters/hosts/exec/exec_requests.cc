@@ -17,6 +17,7 @@
 #include "harness/formats/json/json_codec.h"
 #include "harness/formats/json/json_datum.h"
 #include "harness/formats/json/json_text.h"
+#include "harness/formats/json/packed_data.h"
 #include "harness/run/record/call_session.h"
 #include "harness/support/text/base64.h"
 #include "harness/workload/plan/script_rules.h"
@@ -43,7 +44,7 @@ std::optional<Entry> expected_of(const json& value) {
 }
 
 /// These requests carry nearly all the data, which a table needs as Datum.
-std::optional<ExecRequest> table_request_of(const Datum& line) {
+std::optional<ExecRequest> table_request_of(const Datum& line, std::string_view packed) {
   ExecRequest request;
   request.op = line["op"].text();
   if (request.op != "network" && request.op != "calls" && request.op != "model")
@@ -64,10 +65,11 @@ std::optional<ExecRequest> table_request_of(const Datum& line) {
   request.state = line["state"].number();
   request.network_steps = line["steps"];
   request.points = line["points"];
-  request.calls.reserve(line["calls"].items().size());
+  request.is_packed = !packed.empty();
+  request.calls = unpack_calls(packed);
+  for (const Datum& call : line["calls"].items()) request.calls.push_back(api_call_of(call));
   const bool is_burst = line["burst"].is_true();
-  for (const Datum& call : line["calls"].items())
-    request.calls.emplace_back(api_call_of(call)).is_in_burst = is_burst;
+  for (ApiCall& call : request.calls) call.is_in_burst = is_burst;
   return request;
 }
 
@@ -208,10 +210,13 @@ std::string call_answer(std::uint64_t id, const Call& call, Reply reply) {
 }
 
 Attempt<ExecRequest> parse_request(std::string_view line) {
+  const std::size_t mark = line.find(kPackedMark);
+  const std::string_view packed = mark == std::string_view::npos ? "" : line.substr(mark + 1);
+  line = line.substr(0, mark);
   try {
     Datum parsed = parse_datum(line);
     if (parsed.is_null()) parsed = datum_of(parse_json_or_throw(line));
-    std::optional<ExecRequest> request = table_request_of(parsed);
+    std::optional<ExecRequest> request = table_request_of(parsed, packed);
     return request ? *std::move(request) : request_of(parse_json_or_throw(line));
   } catch (const std::exception& problem) {  // of nlohmann, or ours
     return Refusal::because(problem.what());
@@ -244,6 +249,7 @@ std::string hello_answer(std::uint64_t id, const ExecHello& hello) {
   if (hello.closes) line += ",\"closes\":true";
   if (hello.remounts) line += ",\"remounts\":true";
   if (hello.detects_corruption) line += ",\"detects_corruption\":true";
+  if (hello.takes_packed_calls) line += fmt::format(",\"packed_calls\":{}", kPackedCallsVersion);
   if (hello.can_take_turns) line += ",\"turns\":true";
   if (hello.key_separator) append_member(line, "key_separator", *hello.key_separator);
   if (!hello.api.is_null()) line += R"(,"new_store_each_run":true,"api":)" + hello.api.json();
@@ -280,20 +286,16 @@ std::string error_answer(std::uint64_t id, const Error& error) {
 std::string api_answer(std::uint64_t id, const Datum& api) {
   std::string line = begin_answer(id) + ",\"api\":";
   api.append_json(line);
-  if (is_utf8(line)) return std::move(line) + "}\n";
-  const std::string text = std::exchange(line, {});
-  for (std::string_view rest = text; !rest.empty();) {
-    const std::size_t length = utf8_length(rest);
-    line += length == 0 ? "\\ufffd" : rest.substr(0, length);
-    rest.remove_prefix(std::max<std::size_t>(length, 1));
-  }
-  return line + "}\n";
+  return (is_utf8(line) ? std::move(line) : as_utf8(line)) + "}\n";
 }
 
-std::string calls_answer(std::uint64_t id, std::span<const ApiCall> calls, const Datum& points) {
+std::string calls_answer(std::uint64_t id, std::span<const ApiCall> calls, const Datum& points,
+                         bool is_packed) {
   std::vector<Datum> results;
   std::vector<Datum> problems;
   std::vector<Datum> times;
+  results.reserve(calls.size());
+  times.reserve(2 * calls.size());
   for (const ApiCall& call : calls) {
     const ApiReply& reply = call.reply;
     if (!reply.is_ok()) {
@@ -301,14 +303,18 @@ std::string calls_answer(std::uint64_t id, std::span<const ApiCall> calls, const
           with_problem({Datum::of_number(static_cast<double>(results.size()))}, reply)));
     }
     results.push_back(reply.is_ok() ? reply.result : Datum());
-    times.insert(times.end(),
-                 {Datum::of_number(reply.called_ms), Datum::of_number(reply.returned_ms)});
+    times.push_back(Datum::of_number(reply.called_ms));
+    times.push_back(Datum::of_number(reply.returned_ms));
   }
-  return api_answer(id, Datum::of_object({{"order", order_of(calls)},
-                                          {"points", points},
-                                          {"problems", Datum::of_list(std::move(problems))},
-                                          {"results", Datum::of_list(std::move(results))},
-                                          {"times", Datum::of_list(std::move(times))}}));
+  const Datum api = Datum::of_object({{"order", order_of(calls)},
+                                      {"points", points},
+                                      {"problems", Datum::of_list(std::move(problems))},
+                                      {"results", Datum::of_list(std::move(results))},
+                                      {"times", Datum::of_list(std::move(times))}});
+  if (!is_packed) return api_answer(id, api);
+  std::string line = begin_answer(id) + '}' + kPackedMark;
+  pack(api, line);
+  return std::move(line) + '\n';
 }
 
 std::string commit_answer(std::uint64_t id, const Ack& ack) {

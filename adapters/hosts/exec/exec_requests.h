@@ -50,7 +50,8 @@ struct ExecRequest {
   std::uint32_t burst_max = 0;
   std::string journal{};
   bool marks_output = false;
-  bool stops = false;  // in a debugger, before it is performed
+  bool stops = false;      // in a debugger, before it is performed
+  bool is_packed = false;  // its calls were, and so is its response
   [[nodiscard]] bool writes() const;
   /// The call of a session that it asks for, if it is one. It points into this object.
   [[nodiscard]] std::optional<Call> as_call() const;
@@ -71,7 +72,7 @@ struct ExecRequest {
 [[nodiscard]] std::string api_answer(std::uint64_t id, const Datum& api);
 /// `calls` have their replies, and did not overlap.
 [[nodiscard]] std::string calls_answer(std::uint64_t id, std::span<const ApiCall> calls,
-                                       const Datum& points);
+                                       const Datum& points, bool is_packed = false);
 [[nodiscard]] std::string commit_answer(std::uint64_t id, const Ack& ack);
 [[nodiscard]] std::string poll_answer(std::uint64_t id, const std::optional<Entry>& entry);
 [[nodiscard]] std::string poll_all_answer(std::uint64_t id,

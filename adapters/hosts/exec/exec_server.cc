@@ -135,6 +135,7 @@ class Server {
       hello_.nodes = backend_.nodes();
       if (dynamic_cast<PrefixesKeys*>(&backend_) != nullptr) hello_.key_separator = "/";
       hello_.in_turn = !on_threads_ && callers_ == nullptr;
+      hello_.takes_packed_calls = api_ != nullptr && callers_ == nullptr;
       guarded(id, [&] {
         try {
           if (api_ != nullptr) hello_.api = api_->api_offer();
@@ -155,7 +156,7 @@ class Server {
       turn_time_.set(kOneRequest);
       guarded(id, [&] { reset(request); });
     } else if (is_of_api(request) && request.call.session == 0) {
-      guarded(id, [&] { serve_api(request); });
+      guarded(id, [&] { serve_api(request, request.calls); });
     } else if (request.op == "open") {
       open(request);
     } else if (request.op == "close") {
@@ -230,28 +231,29 @@ class Server {
     return rows.empty() ? Datum() : Datum::of_list(std::move(rows));
   }
 
-  void serve_api(const ExecRequest& request) {
+  /// `calls` are those of `request`, and get their replies.
+  void serve_api(const ExecRequest& request, std::span<ApiCall> calls) {
     const std::uint64_t id = request.call.id;
     if (request.stops) std::raise(SIGTRAP);
     if (request.op == "model") {
-      return give(id, api_->step_model(request.state, request.calls), [id](const Datum& steps) {
+      return give(id, api_->step_model(request.state, calls), [id](const Datum& steps) {
         return api_answer(id, Datum::of_object({{"steps", steps}}));
       });
     }
     if (request.op == "network") {
-      std::deque<Invocation> calls;
+      std::deque<Invocation> invocations;
       NetworkReport report;
       return give(
-          id, api_->run_network(read_network_steps(request.network_steps, calls), report), [&] {
+          id, api_->run_network(read_network_steps(request.network_steps, invocations), report),
+          [&] {
             return api_answer(id, network_report_json(report).with("points", take_points()));
           });
     }
     if (PointChannel* const points = api_->points()) {
       for (const Datum& order : request.points.items()) points->post(order);
     }
-    std::vector<ApiCall> calls = request.calls;
     give(id, api_->make_calls(calls), [&](std::size_t made) {
-      return calls_answer(id, {calls.data(), made}, take_points());
+      return calls_answer(id, calls.first(made), take_points(), request.is_packed);
     });
   }
 
@@ -316,7 +318,10 @@ class Server {
   }
 
   void serve(const OpenSession& served, const ExecRequest& request, Time deadline) {
-    if (is_of_api(request)) return serve_api(request);
+    if (is_of_api(request)) {
+      std::vector<ApiCall> calls = request.calls;
+      return serve_api(request, calls);
+    }
     const std::uint64_t id = request.call.id;
     const std::optional<Call> asked = request.as_call();
     if (!asked || !served.powers.offers(asked->verb)) {

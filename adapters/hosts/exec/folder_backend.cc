@@ -14,6 +14,7 @@
 #include "adapters/hosts/exec/exec_session.h"
 #include "checker/model/table_offer.h"
 #include "harness/run/schedule/steady_runtime.h"
+#include "harness/store/parsed_offers.h"
 
 namespace causalcheck {
 namespace {
@@ -117,7 +118,7 @@ bool FolderBackend::reuse_process(const RunInfo& run) {
   constexpr std::size_t kKeysProbed = 64;
   const Datum& offer = api().api_offer();
   if (has_given_up_reuse_ || !can_remount() || watched_folder().may_interrupt_calls() ||
-      (!offer.is_null() && !TableOffer(offer).is_owned)) {
+      (!offer.is_null() && !offer_of(&api()).is_owned)) {
     return false;
   }
   const std::string name = fmt::format("{}-{}", kDataName, mounts_);

@@ -7,6 +7,7 @@
 
 #include "adapters/hosts/exec/exec_session.h"
 #include "checker/model/table_offer.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/workload/table/store_access.h"
 
 namespace causalcheck {
@@ -71,8 +72,7 @@ Result<void> TurnsBackend::reset(const RunInfo& run) {
     last_options_.reset();
     if (Result<void> begun = begin_run(run); !begun) return begun;
     // The process is killed after the run, and could not remove its keys.
-    if (const auto access = StoreAccess::recorded_in(TableOffer(api().api_offer_of_run()));
-        !access.is_owned) {
+    if (const auto access = StoreAccess::recorded_in(offer_of_last_run(api())); !access.is_owned) {
       return Error(
           ErrorCode::kRejected,
           "threads take turns only in a store that is new in each run; " + access.remedy());
@@ -86,7 +86,7 @@ Result<void> TurnsBackend::reset(const RunInfo& run) {
 
 FaultPowers TurnsBackend::fault_powers(FaultPowers own) {
   FaultPowers powers = LockStepBackend::fault_powers(own);
-  if (!TableOffer(api().api_offer()).is_in_memory) return with_cuts(powers, own);
+  if (!offer_of(&api()).is_in_memory) return with_cuts(powers, own);
   powers.power = nullptr;
   powers.folder = nullptr;
   return powers;

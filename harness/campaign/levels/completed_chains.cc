@@ -7,6 +7,7 @@
 #include "checker/model/table_offer.h"
 #include "harness/store/backend_powers.h"
 #include "harness/store/offers_api.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/workload/table/offer.h"
 
 namespace causalcheck {
@@ -43,13 +44,12 @@ bool is_cascade_without_chain(const History& history, Scope scope) {
 }
 
 void require_completed_chains(Backend& backend, const History& history, RunResult& result) {
-  const OffersApi* const api = powers_of(backend).api;
-  if (api == nullptr || !api->api_offer()["connects"].is_true()) return;
   const Declaration& declared = history.declared;
   if (!is_claimed(declared, Guarantee::kCausal) || is_claimed(declared, Guarantee::kRealTime)) {
     return;
   }
-  const TableOffer offer(api->api_offer());
+  const TableOffer offer = offer_of(powers_of(backend).api);
+  if (!offer.connects) return;
   const std::vector<Invocation> methods = methods_in(offer);
   for (const ApiVerb verb : {ApiVerb::kPut, ApiVerb::kGet}) {
     if (std::ranges::count(methods, verb, &Invocation::verb) == 0) return;

@@ -13,6 +13,7 @@
 #include "harness/campaign/levels/completed_chains.h"
 #include "harness/faults/fault_powers.h"
 #include "harness/store/offers_api.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/store/served_store.h"
 #include "harness/store/speaks_exec.h"
 
@@ -88,8 +89,7 @@ LevelLadder::LevelLadder(Backend& backend) {
   // A program that uses no library of ours does not say whether it has connections.
   const bool may_connect = served == nullptr || served->served_store().connects ||
                            served->served_store().language.empty() || backend.nodes().size() > 1;
-  has_replicas_ =
-      api == nullptr ? is_plain_program_ && may_connect : TableOffer(api->api_offer()).connects;
+  has_replicas_ = api == nullptr ? is_plain_program_ && may_connect : offer_of(api).connects;
 }
 
 void LevelLadder::add_run(const Runner& runner, const Report& own, const Save& save,

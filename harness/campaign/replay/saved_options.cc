@@ -12,6 +12,7 @@
 #include "checker/visible.h"
 #include "harness/store/backend_powers.h"
 #include "harness/store/offers_api.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
@@ -52,7 +53,7 @@ Refusal lost_choice(const std::string& what) {
 Attempt<std::string> fit_saved_options(Recorded& recorded, Backend& backend) {
   const OffersApi* const api = powers_of(backend).api;
   if (api == nullptr || !is_of_api(recorded.plan.script)) return std::string();
-  const Datum now = TableOffer(api->api_offer()).options;
+  const Datum now = offer_of(api).options;
   // The history of an edited plan says nothing about its indices.
   const Datum then = recorded.entry                ? recorded.entry->choices
                      : recorded.calls() != nullptr ? offer_in(*recorded.calls()).options

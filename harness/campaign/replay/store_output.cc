@@ -16,6 +16,7 @@
 #include "harness/store/backend_powers.h"
 #include "harness/store/offers_api.h"
 #include "harness/store/output_marks.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/store/server_logs.h"
 #include "harness/store/simulated.h"
 #include "harness/support/files/output_capture.h"
@@ -127,7 +128,7 @@ std::vector<std::string> adapter_outputs(Backend& backend) {
 bool prints_in_this_process(Backend& backend) {
   const FaultPowers powers = powers_of(backend);
   if (powers.api == nullptr || powers.servers != nullptr) return false;
-  const TableOffer offer(powers.api->api_offer());
+  const TableOffer offer = offer_of(powers.api);
   return offer.is_in_memory && !(offer.network && offer.network->is_real_time);
 }
 
@@ -137,9 +138,7 @@ void add_store_output(Backend& backend, const Report& report,
   const FaultPowers powers = powers_of(backend);
   if (history.api_calls.empty() || adapter_is_debugged || powers.remote != nullptr) return;
   // A store in C++ may have printed into a buffer. Any other has printed by now, or never does.
-  const bool may_buffer =
-      powers.folder != nullptr ||
-      (powers.api != nullptr && TableOffer(powers.api->api_offer()).is_in_memory);
+  const bool may_buffer = powers.folder != nullptr || offer_of(powers.api).is_in_memory;
   const auto network = offer_in(history).network;
   if ((network && network->is_real_time) || (!may_buffer && adapter_outputs(backend).empty()))
     return;

@@ -11,6 +11,7 @@
 #include "harness/shrink/scripts/variations.h"
 #include "harness/store/backend_powers.h"
 #include "harness/store/offers_api.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/workload/plan/plan_file.h"
 #include "harness/workload/plan/script_rules.h"
 
@@ -25,10 +26,6 @@ constexpr std::uint32_t kVariationsLeast = 8;
 // So many seeds miss a failure of one schedule in six once in forty times.
 constexpr std::uint32_t kVariationsOfSeededThreads = 20;
 constexpr std::chrono::seconds kVariationsTime{10};
-
-TableOffer offer_among(const FaultPowers& powers) {
-  return TableOffer(powers.api == nullptr ? Datum() : powers.api->api_offer());
-}
 
 /// The wait before `settle` then follows the faults. The final reads end once the nodes agree,
 /// which may be before a message that is now sent later has done its harm.
@@ -59,7 +56,7 @@ VariedReplays replay_variations(const Plan& plan, const std::set<std::string>& c
                                 const std::function<RunResult(const Plan&)>& run,
                                 const std::function<void(const Plan&, const RunResult&)>& take) {
   const FaultPowers powers = powers_of(backend);
-  const auto network = offer_among(powers).network;
+  const auto network = offer_of(powers.api).network;
   VariedReplays replays;
   const bool is_seeded = powers.remote != nullptr;
   if (!is_seeded && (plan.script.empty() ||
@@ -105,7 +102,7 @@ VariedReplays replay_variations(const Plan& plan, const std::set<std::string>& c
 bool is_placed_exactly(const Plan& plan, Backend& backend) {
   const FaultPowers powers = powers_of(backend);
   if (plan.tries > 0) return false;
-  if (const auto network = offer_among(powers).network) return !network->is_real_time;
+  if (const auto network = offer_of(powers.api).network) return !network->is_real_time;
   return powers.folder != nullptr && std::ranges::none_of(plan.script, &ScriptEntry::start) &&
          varied_in_folder(plan.script, 0) != plan.script;
 }

@@ -26,6 +26,7 @@
 #include "harness/run/schedule/watchdog.h"
 #include "harness/store/backend_powers.h"
 #include "harness/store/offers_api.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/support/refusal.h"
 #include "harness/support/text/nearest_word.h"
 #include "harness/support/text/words.h"
@@ -189,13 +190,12 @@ std::optional<ApiFindings> api_findings(Examiner& examiner, const SettingsOverri
   if (backend == nullptr) return std::nullopt;
   Runner runner(*backend, {.settings = settings, .instance = "doctor"});
   std::optional<std::string> problem;
-  ApiFindings found =
-      examine_api(TableOffer(powers_of(*backend).api->api_offer()), [&](const Plan& plan) {
-        if (problem || interrupt.requested()) return static_cast<const History*>(nullptr);
-        const RunResult run = runner.run(plan);
-        if (run.failure) problem = run.failure->text;
-        return run.failure ? nullptr : &runner.bare_history();
-      });
+  ApiFindings found = examine_api(offer_of(powers_of(*backend).api), [&](const Plan& plan) {
+    if (problem || interrupt.requested()) return static_cast<const History*>(nullptr);
+    const RunResult run = runner.run(plan);
+    if (run.failure) problem = run.failure->text;
+    return run.failure ? nullptr : &runner.bare_history();
+  });
   if (problem) found.failure = problem;
   return found;
 }
@@ -247,8 +247,7 @@ ExitCode run_doctor(const DoctorArguments& a) {
   if (!a.json) print(a.backend + "\n");
   Backend* const with_api = examiner.with_api();
   // The checks are those of a store with put and get of strings.
-  const bool applies =
-      with_api == nullptr || TableOffer(powers_of(*with_api).api->api_offer()).takes_cascade;
+  const bool applies = with_api == nullptr || offer_of(powers_of(*with_api).api).takes_cascade;
   if (!applies && !a.only.empty())
     return refuse("--check needs a store with put and get of strings");
   Examination all = applies ? examine(*checks, examiner, a, interrupt) : Examination{};

@@ -98,6 +98,8 @@ class HistoryReader {
  private:
   Attempt<void> read_line(std::string_view line) {
     if (has_call_lines_ && line.starts_with(kCallLineStart)) return read_call(line);
+    if (auto call = has_call_lines_ ? usual_api_call_in(line) : std::nullopt)
+      return add_api_call(*std::move(call));
     const std::optional<LineProblem> problem = operations_.read(line);
     return problem ? read_other(line, *problem) : add_operation(line, operations_.line());
   }
@@ -112,13 +114,16 @@ class HistoryReader {
 
   Attempt<void> read_api_call(std::string_view line) {
     Attempt<ApiCall> call = parse_api_call_line(line);
-    if (!call) return call.error();
+    return call ? add_api_call(*std::move(call)) : call.error();
+  }
+
+  Attempt<void> add_api_call(ApiCall call) {
     std::vector<ApiCall>& calls = file_.history.api_calls;
-    if (calls.empty() ? call->invocation.verb != ApiVerb::kOpen
-                      : call->start <= calls.back().start) {
+    if (calls.empty() ? call.invocation.verb != ApiVerb::kOpen : call.start <= calls.back().start) {
       return Refusal::because("the calls have to begin with \"open\", and to be ordered by start");
     }
-    calls.push_back(*std::move(call));
+    if (calls.empty()) parsed(call.reply.result, file_.history.offer);
+    calls.push_back(std::move(call));
     return {};
   }
 

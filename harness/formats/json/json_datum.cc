@@ -10,14 +10,12 @@
 namespace causalcheck {
 namespace {
 
-constexpr int kDatumDepthMax = 64;
-
 Datum datum_at(const nlohmann::json& json, int depth) {
   if (json.is_string()) return {json.get_ref<const std::string&>()};
   if (json.is_boolean()) return Datum::of_boolean(json.get<bool>());
   if (json.is_number()) return Datum::of_number(json.get<double>());
   if (!json.is_structured()) return {};
-  if (depth >= kDatumDepthMax) return Datum::of_object({{"$", "nested too deeply"}});
+  if (depth >= kDatumDepthMax) return note_of_depth();
   if (json.is_array()) {
     std::vector<Datum> items;
     items.reserve(json.size());
@@ -32,7 +30,7 @@ Datum datum_at(const nlohmann::json& json, int depth) {
 }
 
 Datum datum_in(simdjson::dom::element json) {
-  if (json.is_string()) return std::string(json.get_string().value_unsafe());
+  if (json.is_string()) return Datum::of_text(json.get_string().value_unsafe());
   if (json.is_null()) return {};
   if (json.is_bool()) return Datum::of_boolean(json.get_bool().value_unsafe());
   if (json.is_number()) return Datum::of_number(json.get_double().value_unsafe());
@@ -102,10 +100,13 @@ nlohmann::json parse_json(std::string_view text) {
   }
 }
 
+Datum note_of_depth() { return Datum::of_object({{"$", "nested too deeply"}}); }
+
 Datum datum_of(const nlohmann::json& json) { return datum_at(json, 0); }
 
 nlohmann::json json_of_datum(const Datum& datum) {
   if (datum.is_text()) return datum.text();
+  if (datum.is_null()) return nullptr;
   if (!datum.is_list() && !datum.is_object()) return parse_json(datum.json());
   nlohmann::json json = datum.is_list() ? nlohmann::json::array() : nlohmann::json::object();
   for (const Datum& item : datum.items()) json.push_back(json_of_datum(item));

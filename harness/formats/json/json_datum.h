@@ -7,7 +7,10 @@
 
 namespace causalcheck {
 
-/// What is nested more than 64 levels deep becomes a note that says so.
+inline constexpr int kDatumDepthMax = 64;
+/// What stands for a list or object that is nested more deeply.
+[[nodiscard]] Datum note_of_depth();
+
 [[nodiscard]] Datum datum_of(const nlohmann::json& json);
 [[nodiscard]] nlohmann::json json_of_datum(const Datum& datum);
 

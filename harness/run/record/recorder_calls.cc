@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "checker/model/error_class.h"
+#include "checker/model/table_offer.h"
 #include "checker/visible.h"
 #include "harness/run/record/call_groups.h"
 #include "harness/run/record/call_session.h"
@@ -182,6 +183,7 @@ void Recorder::add_api_calls(std::span<ApiCall> calls) {
         call.reply.status != ApiReply::Status::kSkipped) {
       ++events_;
     }
+    if (history_.api_calls.empty()) parsed(call.reply.result, history_.offer);
     history_.api_calls.push_back(std::move(call));
   }
 }

@@ -21,6 +21,7 @@
 #include "harness/shrink/scripts/simpler_names.h"
 #include "harness/shrink/scripts/simpler_scripts.h"
 #include "harness/shrink/scripts/variations.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/plan/shape_draws.h"
@@ -503,7 +504,7 @@ std::optional<ShrinkResult> shrink_script(const RunnerSource& runners, const Fai
   trials.begin_with(std::move(script));
   if (first->runner.has_seeded_threads()) trials.expect_seeded_threads();
   TableOffer offer = offer_in(failed.history);
-  offer.takes_bursts = first->api != nullptr && TableOffer(first->api->api_offer()).can_burst();
+  offer.library.takes_bursts = offer_of(first->api).can_burst();
   if (offer.network && !offer.network->is_real_time && offer.network->unrepeatable.empty()) {
     trials.expect_repeats();
   } else if (offer.connects && !offer.network) {

@@ -14,6 +14,7 @@
 #include "harness/workload/plan/plan_file.h"
 #include "harness/workload/plan/script_file.h"
 #include "harness/workload/plan/script_rules.h"
+#include "harness/workload/plan/split_mix.h"
 
 namespace causalcheck {
 namespace {
@@ -47,24 +48,27 @@ constexpr std::chrono::seconds kTimeToMeasure{2};
 /// Tells plans apart as plan_hash does, but without a tree of JSON for each plain call.
 std::size_t candidate_key(Plan& plan) {
   CallScript script = std::exchange(plan.script, {});
-  std::string text = plan_hash(plan);
+  std::uint64_t key = 0;
+  const auto add = [&key](std::uint64_t part) { key = split_mix(key + part); };
+  const std::hash<std::string> hash_of_text;
+  add(hash_of_text(plan_hash(plan)));
   plan.script = std::move(script);
   ScriptEntry plain{.verb = Verb::kInvoke};
-  for (ScriptEntry& entry : plan.script) {
-    Invocation call = std::exchange(entry.invocation, {});
+  for (const ScriptEntry& entry : plan.script) {
+    const Invocation& call = entry.invocation;
     plain.client = entry.client;
-    const bool is_plain = entry == plain;
-    entry.invocation = std::move(call);
-    if (!is_plain) {
-      text += dump_json(script_entry_to_json(entry));
+    plain.invocation = call;
+    if (entry != plain) {
+      add(hash_of_text(dump_json(script_entry_to_json(entry))));
       continue;
     }
-    text.append(entry.client).append(entry.invocation.method());
-    text += std::to_string(entry.invocation.handle);
-    entry.invocation.arguments.append_json(text);
-    entry.invocation.on.append_json(text);
+    add(hash_of_text(entry.client));
+    add(call.way.empty() ? 0 : hash_of_text(call.way));
+    add(call.handle * kApiVerbs.size() + static_cast<std::uint64_t>(call.verb));
+    add(call.arguments.hash());
+    add(call.on.hash());
   }
-  return std::hash<std::string>()(text);
+  return key;
 }
 
 }  // namespace

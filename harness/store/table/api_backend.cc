@@ -15,6 +15,7 @@
 #include "harness/store/nodes/node_network.h"
 #include "harness/store/offers_api.h"
 #include "harness/store/output_marks.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/store/point_channel.h"
 #include "harness/store/table/open_store.h"
 #include "harness/store/table/plain_store.h"
@@ -55,13 +56,14 @@ bool are_stores_apart(const MakeApiTable& make, const TableOffer& offer, bool is
 Attempt<Datum> offer_of_tables(const MakeApiTable& make, bool is_in_folder) {
   const Datum offer = with_scrubbed_options(OpenApiStore(make, {}).offer());
   if (const Attempt<void> valid = validate_offer(offer); !valid) return valid.error();
-  if (TableOffer(offer).network) return offer;
+  const TableOffer said(offer);
+  if (said.network) return offer;
   const Datum yes = Datum::of_boolean(true);
   if (is_in_folder) return offer.with("probes", yes).with("apart", yes).with("owned", yes);
-  const bool is_declared = TableOffer(offer).is_disposable || is_disposable_by_flag();
+  const bool is_declared = said.is_disposable || is_disposable_by_flag();
   std::optional<StoreLock> turn;
   if (is_declared) turn.emplace(StoreLock::Mode::kProbe, std::chrono::seconds(10));
-  const bool are_apart = are_stores_apart(make, TableOffer(offer), is_declared);
+  const bool are_apart = are_stores_apart(make, said, is_declared);
   return offer.with("apart", Datum::of_boolean(are_apart))
       .with("owned", Datum::of_boolean(are_apart && is_declared));
 }
@@ -81,9 +83,10 @@ class ApiBackend : public Backend, public OffersApi, public PrefixesKeys, public
     declared_.promises.deletes = Deletes::kLeaveNothing;
     declared_.promises.offers = all_judged(declared_.promises);
     declared_.execution = Execution::kThreads;
-    declared_.starts_afresh = TableOffer(offer_).is_apart != false;
+    const TableOffer given(offer_);
+    declared_.starts_afresh = given.is_apart != false;
     if (served.lag_max > Time::zero()) declared_.lag_max = served.lag_max;
-    if (!offer_.is_null()) guard_.emplace(TableOffer(offer_));
+    if (!offer_.is_null()) guard_.emplace(given);
   }
   ~ApiBackend() override { end_run(); }
   ApiBackend(const ApiBackend&) = delete;
@@ -91,7 +94,7 @@ class ApiBackend : public Backend, public OffersApi, public PrefixesKeys, public
 
   [[nodiscard]] BackendDeclaration declare() const override {
     BackendDeclaration declared = declared_;
-    if (TableOffer(offer_).has_revisions) declared.promises.slots = Slots::kSparse;
+    if (offer_["revisions"].is_true()) declared.promises.slots = Slots::kSparse;
     return declared;
   }
   [[nodiscard]] const Datum& api_offer() const override {
@@ -108,7 +111,7 @@ class ApiBackend : public Backend, public OffersApi, public PrefixesKeys, public
   }
   [[nodiscard]] const Datum& api_offer_of_run() const override { return offer_of_run_; }
   [[nodiscard]] bool makes_separate_stores() const override {
-    const TableOffer offer(api_offer());
+    const TableOffer offer = offer_of(this);
     return are_stores_apart(make_, offer,
                             !folder_.empty() || offer.is_disposable || is_disposable_by_flag());
   }
@@ -198,11 +201,10 @@ class ApiBackend : public Backend, public OffersApi, public PrefixesKeys, public
     std::for_each(path.rbegin(), path.rend(),
                   [&](std::size_t step) { apply(states_[step].second); });
     std::vector<Datum> steps;
-    for (const ApiCall& call :
-         guard_ ? guard_->as_sent(calls) : std::vector(calls.begin(), calls.end())) {
-      states_.emplace_back(std::exchange(at, states_.size()), call.invocation);
-      steps.push_back(
-          Datum::of_list({Datum::of_number(static_cast<double>(at)), apply(call.invocation)}));
+    for (const ApiCall& call : calls) {
+      const Invocation sent = guard_ ? guard_->as_sent(call.invocation) : call.invocation;
+      states_.emplace_back(std::exchange(at, states_.size()), sent);
+      steps.push_back(Datum::of_list({Datum::of_number(static_cast<double>(at)), apply(sent)}));
     }
     const Datum all = Datum::of_list(std::move(steps));
     return guard_ ? guard_->as_recorded(all) : all;

@@ -133,17 +133,16 @@ template <class Function>
 [[nodiscard]] const Function* function_for(const std::map<std::string, Function>& all,
                                            const Invocation& call,
                                            std::span<const std::string> order = {}) {
+  if (all.empty()) return nullptr;
   const std::string method = call.method();
   auto found = all.lower_bound(method);
-  if (found != all.end() && found->first != method) {
-    const auto first = std::ranges::find_if(order, [&](const std::string& name) {
-      return name.starts_with(method + '.') && all.contains(name);
-    });
-    if (first != order.end()) found = all.find(*first);
-  }
-  const bool fits =
-      found != all.end() && (found->first == method || found->first.starts_with(method + '.'));
-  return fits ? &found->second : nullptr;
+  if (found == all.end()) return nullptr;
+  if (found->first == method) return &found->second;
+  const std::string stem = method + '.';
+  const auto first = std::ranges::find_if(
+      order, [&](const std::string& name) { return name.starts_with(stem) && all.contains(name); });
+  if (first != order.end()) found = all.find(*first);
+  return found->first.starts_with(stem) ? &found->second : nullptr;
 }
 
 }  // namespace causalcheck

@@ -10,6 +10,7 @@
 
 #include "checker/model/open_transactions.h"
 #include "checker/model/table_offer.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/life_draws.h"
 #include "harness/workload/table/plain_calls.h"
@@ -135,8 +136,7 @@ Result<FlawedCase> worst_case(const std::vector<ImageCase>& cases,
 }  // namespace
 
 KindOfRun FolderPlanner::kind_of(const PlanOptions& options, std::uint64_t seed) const {
-  const bool takes_strings =
-      table_.api == nullptr || TableOffer(table_.api->api_offer()).takes_cascade;
+  const bool takes_strings = table_.api == nullptr || offer_of(table_.api).takes_cascade;
   return kind_of_run(
       options, {.seed = seed},
       {.is_in_folder = true, .takes_strings = takes_strings, .is_table = table_.api != nullptr});
@@ -174,8 +174,7 @@ bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
     rounds_end_ =
         now + (rounds_ == Rounds::kAll ? 2 * kRoundsTimeMax : std::min(share, kRoundsTimeMax));
     if (rounds_ == Rounds::kOne || !options.variety.value_or(Variety{}).events) rounds_end_ = now;
-    round_ = 0;
-    tour_.reset();
+    round_ = {};
     plain_menu_.pools.keys_max = kKeysOfAPlainImage;
     return begin_round(plan);
   }
@@ -192,7 +191,7 @@ bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
 void FolderPlanner::choose_menu(const PlanOptions& options, KindOfRun kind, Plan& plan) {
   options_ = options;
   // The images of a table are read in stretches.
-  if (table_.api != nullptr && TableOffer(table_.api->api_offer()).takes_stretches) {
+  if (offer_of(table_.api).takes_stretches) {
     const bool is_old = kind == KindOfRun::kCrashImages && has_old_store(options, plan.seed);
     menu_ = &table_.planner->draw_menu(options, plan, is_old ? KindOfRun::kLife : kind);
     return;
@@ -218,7 +217,7 @@ void FolderPlanner::draw_run(KindOfRun kind, FaultSet faults, Plan& plan) {
 }
 
 FaultSet FolderPlanner::kinds_of_round() const {
-  return script_.only_reads() && !tour_ ? kinds_ : kinds_ & kCuts;
+  return script_.only_reads() && !round_.tour ? kinds_ : kinds_ & kCuts;
 }
 
 // A run of watches, for instance, may have too few writes.
@@ -226,7 +225,7 @@ bool FolderPlanner::draw_image_script(const Plan& plan, std::uint32_t length, Sh
   constexpr int kScriptsTried = 8;
   for (int i = 0; i < kScriptsTried; ++i) {
     Plan calm{.seed = draws.below(UINT32_MAX), .clients = 1};
-    if (tour_) calm.seed = aimed_seed({.goal = *tour_}, calm.seed);
+    if (round_.tour) calm.seed = aimed_seed({.goal = *round_.tour}, calm.seed);
     calm.options = plan.options;
     draw_api_script(options_, *menu_, calm);
     if (table_.causes != nullptr) table_.causes->avoid(calm);
@@ -238,7 +237,7 @@ bool FolderPlanner::draw_image_script(const Plan& plan, std::uint32_t length, Sh
 }
 
 bool FolderPlanner::draw_old_store(const Plan& plan, ShapeDraws& draws) {
-  if (round_ > 0 || tour_ || is_plain() || !has_old_store(options_, plan.seed) ||
+  if (!round_.is_first() || is_plain() || !has_old_store(options_, plan.seed) ||
       !menu_has(*menu_, ApiVerb::kPut) || !menu_has(*menu_, ApiVerb::kGet)) {
     return false;
   }
@@ -255,10 +254,10 @@ bool FolderPlanner::draw_old_store(const Plan& plan, ShapeDraws& draws) {
 }
 
 bool FolderPlanner::begin_round(Plan& plan) {
-  ShapeDraws draws(split_mix(plan.seed) + 12 + (round_ << 8U));
+  ShapeDraws draws(split_mix(plan.seed) + 12 + (round_.number << 8U));
   const std::uint32_t length =
-      tour_ ? kAgingCallsMax
-            : std::clamp(options_.events * draws.one_of<3>({1, 2, 4}) / 5, 2U, 200U);
+      round_.tour ? kAgingCallsMax
+                  : std::clamp(options_.events * draws.one_of<3>({1, 2, 4}) / 5, 2U, 200U);
   FaultSet armed = kinds_;
   if (!draw_old_store(plan, draws) && !draw_image_script(plan, length, draws)) return false;
   if (is_plain()) {
@@ -281,7 +280,7 @@ bool FolderPlanner::begin_tour(Plan& plan) {
   if (!has_rare_writes || (kinds_ & kCuts).empty()) return false;
   if (!menu_has(*menu_, ApiVerb::kIncrement)) std::erase(tours_left_, Aim::Goal::kCounters);
   if (tours_left_.empty()) return false;
-  tour_ = tours_left_.back();
+  round_.tour = tours_left_.back();
   tours_left_.pop_back();
   return begin_round(plan);
 }
@@ -289,7 +288,7 @@ bool FolderPlanner::begin_tour(Plan& plan) {
 void FolderPlanner::begin_run(const Plan& plan) {
   began_ = std::chrono::steady_clock::now();
   if (stage_ == Stage::kRecords)
-    disk_.record_images(kinds_of_round(), plan.seed + (round_ << 32U), script_.aging_calls);
+    disk_.record_images(kinds_of_round(), plan.seed + (round_.number << 32U), script_.aging_calls);
   if (stage_ == Stage::kForces) disk_.force_image(suspect_);
 }
 
@@ -357,8 +356,8 @@ bool FolderPlanner::take_next_run(Plan& plan) {
   if (continuations_.empty()) {
     const auto now = std::chrono::steady_clock::now();
     rounds_end_ = std::max(rounds_end_, now);
-    if (tour_ || now == rounds_end_ || cases_.empty()) return begin_tour(plan);
-    ++round_;
+    if (round_.tour || now == rounds_end_ || cases_.empty()) return begin_tour(plan);
+    ++round_.number;
     return begin_round(plan);
   }
   use_script(std::move(continuations_.back()), {}, plan);
@@ -378,9 +377,9 @@ Result<std::optional<std::size_t>> FolderPlanner::find_suspect(
   std::vector<std::size_t> sound;  // the cases of the first round whose images have opened
   for (const auto& cases : cases_by_image(cases_, script_.calls.size(), plan.seed)) {
     const auto is_in_call = [&](std::size_t i) { return cases_[i].is_in_call; };
-    if (tour_ && std::ranges::all_of(cases, is_in_call)) continue;
+    if (round_.tour && std::ranges::all_of(cases, is_in_call)) continue;
     const bool is_owed =
-        ((tour_ || rounds_ != Rounds::kShareOfTime) && images_read++ < kImagesLeast) ||
+        ((round_.tour || rounds_ != Rounds::kShareOfTime) && images_read++ < kImagesLeast) ||
         lacks_images();
     const auto until = began + (is_owed ? 10 : 1) * kImagesTime;
     if (worst == ImageFlaw::kFailure || is_stopped() || std::chrono::steady_clock::now() > until)
@@ -413,11 +412,10 @@ Result<std::optional<std::size_t>> FolderPlanner::find_suspect(
     if (lacks_images()) --images_required_;
     const bool is_torn =
         std::ranges::all_of(cases, [&](std::size_t i) { return cases_[i].may_be_torn; });
-    if (round_ == 0 && !tour_ && is_torn && refusal.empty() &&
+    if (round_.is_first() && is_torn && refusal.empty() &&
         continuations_.size() < kContinuationsMax)
       continuations_.push_back(script_.continued_after(cases_[cases.front()]));
-    if (round_ == 0 && !tour_ && refusal.empty())
-      sound.insert(sound.end(), cases.begin(), cases.end());
+    if (round_.is_first() && refusal.empty()) sound.insert(sound.end(), cases.begin(), cases.end());
   }
   add_power_losses_after_kills(sound, plan.seed,
                                is_claimed(history.declared, Guarantee::kRealTime));

@@ -75,6 +75,16 @@ class FolderPlanner {
  private:
   enum class Stage : std::uint8_t { kDone, kLives, kRecords, kConfirms, kForces, kContinues };
 
+  /// One recorded run of a seed.
+  struct Round {
+    std::uint64_t number = 0;
+    /// A tour calls each method of a family, and opens the images between the calls.
+    std::optional<Aim::Goal> tour{};
+
+    /// Only that one may have an old store, and runs that go on from its images.
+    [[nodiscard]] bool is_first() const { return number == 0 && !tour; }
+  };
+
   [[nodiscard]] Result<std::optional<std::size_t>> find_suspect(
       const Plan& plan, const History& history, const std::function<bool()>& is_stopped);
   /// `reads_bind`: a value that was read may not vanish, so most runs need no write to show a loss.
@@ -99,9 +109,7 @@ class FolderPlanner {
   PlanOptions options_{};
   const ApiMenu* menu_ = nullptr;  // of this seed
   ImageScript script_{};
-  std::uint64_t round_ = 0;  // of this seed, from 0
-  /// A tour is a round that calls each method of a family, and opens the images between the calls.
-  std::optional<Aim::Goal> tour_{};
+  Round round_{};
   std::vector<Aim::Goal> tours_left_{Aim::Goal::kCounters, Aim::Goal::kMap};
   /// Until then this seed has more rounds. The time since then was that of other seeds.
   std::chrono::steady_clock::time_point rounds_end_ = std::chrono::steady_clock::now();

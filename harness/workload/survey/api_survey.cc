@@ -98,15 +98,7 @@ ApiPlanner::Surveyed& ApiPlanner::surveyed(const Plan& like, const Options& opti
   const History* const history = trials_.run(opening);
   const bool has_opened = history != nullptr && !history->api_calls.empty();
   TableOffer offer = has_opened ? offer_in(*history) : offer_;
-  offer.nodes = offer_.nodes;
-  offer.settles = offer_.settles;
-  offer.takes_bursts = offer_.takes_bursts;
-  offer.nests_handles = offer_.nests_handles;
-  offer.checks_events = offer_.checks_events;
-  offer.has_storage_calls = offer_.has_storage_calls;
-  offer.takes_byte_keys = offer_.takes_byte_keys;
-  offer.takes_points = offer_.takes_points;
-  offer.needs_cascades = offer_.needs_cascades;
+  offer.library = offer_.library;
   if (offer.network)
     offer.json = offer.json.with("network",
                                  offer.json["network"].with("timers", {}).with("unrepeatable", {}));
@@ -220,7 +212,7 @@ ApiFindings examine_api(const TableOffer& offer, const ApiTrial& trial) {
   constexpr std::uint64_t kRuns = 300;
   constexpr std::chrono::seconds kTime{10};
   const PlanOptions options{.variety = Variety{.keys = true, .values = true}};
-  ApiPlanner planner(offer.json, trial);
+  ApiPlanner planner(offer, trial);
   const ApiMenu& menu = planner.menu({});
   ApiFindings found{.left_out = menu.pools.left_out};
   for (const Invocation& method : menu.methods) {

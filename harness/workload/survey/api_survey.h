@@ -19,10 +19,10 @@ namespace causalcheck {
 /// on the store, and leaves out those in which stores may legally differ and this one does.
 class ApiPlanner {
  public:
-  /// `json` is the offer with the default options.
+  /// `offer` has the default options.
   /// Trials end early once `is_time_spent`, if that is given.
-  ApiPlanner(Datum json, ApiTrial trial, std::function<bool()> is_time_spent = {})
-      : offer_(std::move(json)), trials_{std::move(trial), std::move(is_time_spent)} {}
+  ApiPlanner(TableOffer offer, ApiTrial trial, std::function<bool()> is_time_spent = {})
+      : offer_(std::move(offer)), trials_{std::move(trial), std::move(is_time_spent)} {}
   ApiPlanner(const ApiPlanner&) = delete;
   ApiPlanner& operator=(const ApiPlanner&) = delete;
 

@@ -63,7 +63,7 @@ std::vector<Invocation> run_listing(TrialScript& script) {
 
 /// Scripts give a connection or namespace the methods of its store, so any others are gaps.
 void note_unlisted_methods(const Datum& space, ApiMenu& menu, TrialScript& script) {
-  if (!menu.offer.nests_handles) return;
+  if (!menu.offer.library.nests_handles) return;
   script.begin();
   script.add({.verb = ApiVerb::kInvariant, .way = kListWays, .on = space}, {});
   std::vector<Invocation> left = run_listing(script);
@@ -84,7 +84,7 @@ void note_unlisted_methods(const Datum& space, ApiMenu& menu, TrialScript& scrip
 /// of those is called on the one before it.
 std::vector<Invocation> survey_ways(const std::vector<Invocation>& openers, ApiMenu& menu,
                                     TrialScript& script) {
-  if (!menu.offer.nests_handles) return {};
+  if (!menu.offer.library.nests_handles) return {};
   script.begin();
   std::string path;
   Datum handle;

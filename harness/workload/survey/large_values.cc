@@ -57,7 +57,7 @@ bool drop_refused_sizes(ApiMenu& menu, Plan empty, Trials& trials, CallScript& s
   // Otherwise a store has to return what it has accepted, which the run checks.
   const bool reads = may_hide_capacity(menu) && menu.contract.sees_latest();
   TrialScript trial(menu, std::move(empty), trials);
-  if (menu.offer.has_storage_calls && has_tiny_pieces(menu, trial, trials)) {
+  if (menu.offer.library.has_storage_calls && has_tiny_pieces(menu, trial, trials)) {
     note_gap(menu.pools.left_out, Gap::kLargeValues, {}, "they would take too many storage calls");
     script.clear();
     return true;

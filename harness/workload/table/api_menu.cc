@@ -63,6 +63,7 @@ void add_unreachable_promises(ApiMenu& menu) {
 ApiMenu menu_of(TableOffer offer, const Declaration& declared, Pools pools) {
   ApiMenu menu{std::move(offer), {}, {}, std::move(pools)};
   menu.contract = model::contract_of(menu.offer, declared);
+  if (menu.offer.network) menu.host = shares_of_nodes(*menu.offer.network);
   const StoreAccess access = StoreAccess::recorded_in(menu.offer);
   menu.pools.moves_clock = menu.pools.moves_clock && access.is_owned;
   menu.pools.left_out.merge(access.other_gaps());
@@ -101,7 +102,7 @@ ApiMenu menu_of(TableOffer offer, const Declaration& declared, Pools pools) {
     return row_of(method.verb).takes(ApiArgument::kPrefix) ||
            is_range(row_of(method.verb).argument());
   };
-  if (menu.offer.takes_byte_keys && menu.contract.has_default_keys() &&
+  if (menu.offer.library.takes_byte_keys && menu.contract.has_default_keys() &&
       std::ranges::any_of(menu.methods, orders_keys)) {
     note_gap(menu.pools.left_out, Gap::kByteKeys);
   }

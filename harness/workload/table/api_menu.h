@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "checker/model/contract.h"
+#include "harness/workload/table/host_shares.h"
 #include "harness/workload/table/pools.h"
 
 namespace causalcheck {
@@ -32,6 +33,7 @@ struct ApiMenu {
   std::map<std::string, std::vector<Invocation>> methods_of_handles{};  // by their opener
   /// The ways of commit, rollback and cursor moves, by `handle_path`. Only where one has a name.
   std::map<std::string, std::vector<Invocation>> ways_of_handles{};
+  HostShares host{};
 };
 
 /// The menu of a valid `offer`, for a store that is checked against `declared`.

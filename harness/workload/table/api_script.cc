@@ -1,6 +1,7 @@
 #include "harness/workload/table/api_script.h"
 
 #include <algorithm>
+#include <cassert>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -64,7 +65,7 @@ class ApiScriptMaker {
     const std::optional<MaelstromWorkload> workload = maelstrom_workload(menu_.offer);
     if (workload && workload->has_requests()) {
       draw_requests(*workload, menu_.offer.network->nodes, options_.events, plan_);
-    } else if (wanted == KindOfRun::kSmallProgram && !has_nodes()) {
+    } else if (wanted == KindOfRun::kSmallProgram && host_.takes_faults_and_waits) {
       make_small_run();
     } else if (aim_ && !can(KindOfRun::kSet)) {
       make_aimed_run(*aim_);
@@ -72,14 +73,21 @@ class ApiScriptMaker {
     if (plan_.script.empty()) make_run(wanted);
     faults_.finish();
     add_calls_of_cluster(parts(), options_);
-    if (!has_nodes()) return;
-    if (settle_in(plan_.script) == plan_.script.size()) calls_.add_call({ApiVerb::kSettle}, "A");
-    draw_network(draws_, menu_, network_faults_, is_sequential_, plan_);
-    if (workload) return pace_requests(*workload, plan_);
-    draw_node_terms(menu_, faults_of(options_.faults), is_sequential_, plan_);
+    if (menu_.offer.network) add_network(workload);
   }
 
  private:
+  void add_network(const std::optional<MaelstromWorkload>& workload) {
+    if (settle_in(plan_.script) == plan_.script.size()) calls_.add_call({ApiVerb::kSettle}, "A");
+    draw_network(draws_, menu_, network_faults_, is_sequential_, plan_);
+    if (workload) {
+      pace_requests(*workload, plan_);
+    } else {
+      draw_node_terms(menu_, faults_of(options_.faults), is_sequential_, plan_);
+    }
+    plan_.faults = names_of(faults_in(plan_.script));
+  }
+
   void choose_layout(KindOfRun wanted) {
     if (wanted == KindOfRun::kIoErrors) faults_.inject_io_errors_often();
     layout_.length = std::clamp<std::size_t>(options_.events * draws_.one_of<4>({1, 2, 4, 12}) / 4,
@@ -88,9 +96,9 @@ class ApiScriptMaker {
     if (faults_.has_long_faults())
       layout_.length = kCallsOfALongFault * (1 + plan_.later_faults.size());
     layout_.overlaps =
-        can_overlap() && draws_.one_in(is_synchronous(menu_.offer) || has_nodes() ? 10 : 3);
+        can_overlap() && draws_.one_in(is_synchronous(menu_.offer) ? 10 : host_.runs_per_overlap);
     layout_.has_several_clients = !menu_.contract.is_one_session && draws_.one_in(2);
-    if (!has_nodes()) return;
+    if (!menu_.offer.network) return;
     // Each call makes many messages, and a long life of a queue is only a longer script.
     layout_.length = wanted == KindOfRun::kLife
                          ? kQueueCallsMax / 2
@@ -100,8 +108,7 @@ class ApiScriptMaker {
     layout_.has_several_clients = true;
     // A client whose call hangs at a node that is cut off has to give it up before its next one.
     const bool has_spare_clients = menu_.contract.sees_latest() || draws_.one_in(4);
-    plan_.clients =
-        std::max(options_.clients, menu_.offer.network->nodes * (has_spare_clients ? 2 : 1));
+    plan_.clients = std::max(options_.clients, host_.readers * (has_spare_clients ? 2 : 1));
   }
 
   void make_run(KindOfRun wanted) {
@@ -137,10 +144,9 @@ class ApiScriptMaker {
   }
 
   [[nodiscard]] bool can(KindOfRun kind) const { return can_run(kind, menu_, plan_); }
-  [[nodiscard]] bool has_nodes() const { return menu_.offer.network.has_value(); }
-  /// The clients that make the final reads.
   [[nodiscard]] std::uint32_t readers() const {
-    return has_nodes() ? menu_.offer.network->nodes : plan_.clients;
+    assert(host_.readers <= plan_.clients);
+    return host_.readers == 0 ? plan_.clients : host_.readers;
   }
   [[nodiscard]] bool can_overlap() const { return menu_.offer.overlaps && plan_.clients > 1; }
   [[nodiscard]] bool has_replicas() const {
@@ -173,14 +179,14 @@ class ApiScriptMaker {
   void choose_keys(bool are_few) {
     const std::vector<KeyFamily>& families = menu_.pools.families;
     if (!variety_.keys) return arguments_.choose_keys(families.front(), options_.topics);
-    if (!are_few && !aim_ && !has_nodes() && !faults_.has_long_faults() && draws_.one_in(40)) {
+    if (!are_few && !aim_ && host_.takes_many_keys && !faults_.has_long_faults() &&
+        draws_.one_in(40)) {
       const std::size_t count = draws_.one_of<8>({40, 40, 40, 150, 150, 150, 600, kManyKeysMax});
       return choose_many_keys(faults_.is_calm() ? count : std::min(count, kKeysUnderFaultsMax));
     }
     const KeyFamily& family = draws_.one_in(3) ? families.front() : draws_.pick(families);
-    arguments_.choose_keys(family, are_few
-                                       ? draws_.between(1, 3)
-                                       : draws_.one_of<6>({1, 2, 3, 5, 8, has_nodes() ? 1U : 16U}));
+    arguments_.choose_keys(family, are_few ? draws_.between(1, 3)
+                                           : draws_.one_of<6>({1, 2, 3, 5, 8, host_.few_keys_max}));
   }
 
   void choose_many_keys(std::size_t count) {
@@ -200,7 +206,7 @@ class ApiScriptMaker {
   /// Leaves the script empty where a short run of any kind serves the aim.
   void make_aimed_run(const Aim& aim) {
     using enum Aim::Goal;
-    if (aim.is_at_faults() && has_nodes()) return;
+    if (aim.is_at_faults() && !host_.takes_faults_and_waits) return;
     const bool is_map = can(KindOfRun::kMap);
     layout_.overlaps = can_overlap() && aim.goal == kRaces;
     layout_.length =
@@ -251,7 +257,8 @@ class ApiScriptMaker {
       if (aim.goal == kWatches) return tour.add_watches();
       if (aim.goal == kNamespaces) return tour.add_namespaces();
       // Only waits and final reads may decide the writes of a replicated store, but they take long.
-      const bool waits = aim.attempt > 0 && !menu_.contract.sees_latest() && menu_.offer.settles;
+      const bool waits =
+          aim.attempt > 0 && !menu_.contract.sees_latest() && menu_.offer.library.settles;
       if (waits && aim.attempt % 3 != 0) return make_effect_run(add_effect_probes);
       if (aim.goal == kCounters) {
         tour.add_counters();
@@ -260,8 +267,8 @@ class ApiScriptMaker {
         tour.add_map();
       }
       const bool compares_nodes =
-          aim.goal == kMap && menu_.offer.settles && reads_nodes(menu_, plan_);
-      if (waits || compares_nodes || has_nodes()) chains().add_final_reads(readers());
+          aim.goal == kMap && menu_.offer.library.settles && reads_nodes(menu_, plan_);
+      if (waits || compares_nodes || host_.always_settles) chains().add_final_reads(readers());
     } else if (menu_has(menu_, ApiVerb::kEnqueue) && aim.goal != kOperations) {
       tour.add_queue();
       add_drain();
@@ -281,7 +288,7 @@ class ApiScriptMaker {
     arguments_.choose_keys(family,
                            variety_.keys ? draws_.one_of<6>({1, 2, 2, 3, 4, 8}) : options_.topics);
     if (variety_.values && draws_.one_in(6)) arguments_.vary_values();
-    if (has_nodes()) {
+    if (!host_.takes_faults_and_waits) {
       chains().add_chains(layout_.length);  // the network decides when a link arrives
     } else if (!menu_.contract.sees_latest() && !faults_.has_long_faults() &&
                (aim_ || draws_.one_in(3))) {
@@ -303,9 +310,9 @@ class ApiScriptMaker {
 
   // In real time, each wait for replicas takes as long as many runs.
   void add_final_reads() {
-    if (!menu_.offer.settles) return;
+    if (!menu_.offer.library.settles) return;
     const bool may_differ = !menu_.contract.sees_latest() || reads_nodes(menu_, plan_);
-    const bool compares = has_nodes() || (may_differ && draws_.one_in(4));
+    const bool compares = host_.always_settles || (may_differ && draws_.one_in(4));
     const bool is_damaged = !has_hold(plan_.script) && faults_.add_corruption();
     if (is_damaged || faults_.has_long_faults() || compares) {
       chains().add_final_reads(has_replicas() ? readers() : 1);
@@ -328,7 +335,7 @@ class ApiScriptMaker {
     const std::uint32_t rarity = may_lose_writes ? 3 : layout_.overlaps ? 12 : is_tree ? 3 : 6;
     if (faults_.has_frequent_io_errors()) {
       arguments_.choose_keys(menu_.pools.families.front(), draws_.one_of<4>({1, 2, 4, 8}));
-    } else if (variety_.keys && !aim_ && !has_nodes() && layout_.spaces.size() == 1 &&
+    } else if (variety_.keys && !aim_ && host_.takes_many_keys && layout_.spaces.size() == 1 &&
                draws_.one_in(rarity)) {
       choose_many_keys(draws_.one_of<6>({20, 20, 40, 40, 80, 160}));
     } else {
@@ -336,8 +343,8 @@ class ApiScriptMaker {
     }
     if (variety_.keys && layout_.spaces.size() == 1 && !may_lose_writes)
       arguments_.try_near_capacity();
-    // A value that repeats hides a lost write, which is how most bugs of protocols show.
-    if (variety_.values && (!has_nodes() || draws_.one_in(8))) arguments_.vary_values();
+    const std::uint32_t runs = host_.runs_per_varied_values;
+    if (variety_.values && (runs == 1 || draws_.one_in(runs))) arguments_.vary_values();
     if (variety_.values) arguments_.try_own_sizes();
     // Runs with disk faults are few, and a write that spills has to meet one.
     if (variety_.keys && menu_.contract.is_in_folder) arguments_.spill_writes();
@@ -363,7 +370,7 @@ class ApiScriptMaker {
       fill_and_thin_out();
     }
     calls_.add_calls();
-    if (has_nodes()) return add_final_reads();
+    if (host_.always_settles) return add_final_reads();
     if (!expires) add_rare_events();
     calls_.read_all_keys("A");
     read_whole_store();
@@ -496,13 +503,14 @@ class ApiScriptMaker {
         can_overlap() && !is_weak && !menu_.contract.atomic.is_false() && draws_races();
     layout_.has_several_clients = !is_weak || !menu_.contract.reads_own_writes || !draws_.one_in(4);
     const bool has_views = is_weak && layout_.has_several_clients;
-    const bool is_searched = layout_.overlaps || !faults_.is_calm() || has_views || has_nodes();
+    const bool is_searched =
+        layout_.overlaps || !faults_.is_calm() || has_views || host_.may_leave_calls_open;
     layout_.length = std::min<std::size_t>(layout_.length, is_searched ? 40 : 200);
     if (is_searched && menu_.offer.has_reference) {
       layout_.length = std::min(layout_.length, kSearchedCallsMax);
     }
     // Each call that never finishes doubles the orders that the checker has to try.
-    if (has_nodes() && !is_sequential_) {
+    if (host_.may_leave_calls_open && !is_sequential_) {
       layout_.length =
           std::min(layout_.length, kSearchedCallsMax - (menu_.offer.has_reference ? 6 : 2));
       layout_.overlaps = false;
@@ -548,6 +556,7 @@ class ApiScriptMaker {
   const PlanOptions& options_;
   const Variety variety_;
   const ApiMenu& menu_;
+  const HostShares& host_ = menu_.host;
   Plan& plan_;
   const std::optional<Aim> aim_ = aim_of(plan_.seed);
   ShapeDraws draws_;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <functional>
+#include <span>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -35,14 +37,18 @@ struct ArgumentEdits {
   }
 
   [[nodiscard]] Datum of_step(const Datum& step) const {
-    Datum::Members members = step.members();
-    for (auto& [name, member] : members) {
-      if (name != "op")
-        member = edited(member, name == "key" ? key : name == "range" ? range : value);
+    const std::span<const Datum> given = step.names_and_values();
+    std::vector<Datum> parts;
+    if (!only_visits) parts.assign(given.begin(), given.end());
+    for (std::size_t i = 0; i < given.size(); i += 2) {
+      const std::string_view name = given[i].text();
+      if (name == "op") continue;
+      Datum member = edited(given[i + 1], name == "key" ? key : name == "range" ? range : value);
+      if (!only_visits) parts[i + 1] = std::move(member);
     }
     if (only_visits) return {};
     return step["op"] == "append" ? step.with("key", edited(step["key"], key))
-                                  : Datum::of_object(std::move(members));
+                                  : Datum::of_names_and_values(std::move(parts));
   }
 
   [[nodiscard]] Datum of_argument(ApiArgument kind, const Datum& given) const {
@@ -194,9 +200,7 @@ bool has_text(const Datum& datum, const std::string& part) {
   const auto is_in = [&part](const Datum& item) { return has_text(item, part); };
   if (datum.is_list()) return std::ranges::any_of(datum.items(), is_in);
   if (!datum.is_object()) return datum.text().find(part) != std::string::npos;
-  return std::ranges::any_of(datum.members(), [&is_in](const auto& member) {
-    return is_in(member.first) || is_in(member.second);
-  });
+  return std::ranges::any_of(datum.names_and_values(), is_in);
 }
 
 Datum with_replaced(const Datum& datum, const std::string& part, const std::string& other) {

@@ -191,7 +191,7 @@ bool CallDraws::restarts_reset_clock() const {
 
 bool CallDraws::add_wait_after_restarts() {
   const bool has_ending = settle_in(plan_.script) < plan_.script.size();
-  if (!restarts_reset_clock() || has_ending || !menu_.offer.settles) return false;
+  if (!restarts_reset_clock() || has_ending || !menu_.offer.library.settles) return false;
   add_call({ApiVerb::kSettle}, "A");  // an I/O error can cause a restart until then
   add_wait();
   return true;
@@ -275,7 +275,7 @@ void CallDraws::add_redelivery_wait() {
 }
 
 std::uint32_t CallDraws::runs_per_pause() const {
-  const bool is_free = menu_.pools.moves_clock || menu_.offer.has_storage_calls;
+  const bool is_free = menu_.pools.moves_clock || menu_.offer.library.has_storage_calls;
   if (is_free && menu_.contract.has_own_durations()) return 4;
   return is_synchronous(menu_.offer) ? 256 : 32;
 }
@@ -285,7 +285,7 @@ void CallDraws::add_pause() {
   // A wait of a simulation is a call, and has to end before the limit of calls.
   constexpr std::uint32_t kSimulatedWaitMs = 5000;
   constexpr std::uint32_t kSimulatedWaitsMax = 150;
-  const bool is_simulated = menu_.offer.has_storage_calls;
+  const bool is_simulated = menu_.offer.library.has_storage_calls;
   auto ms = static_cast<std::uint32_t>(draws_.one_of<4>({2, 5, 12, kRealWaitMs}));
   if (menu_.contract.has_own_durations() && !draws_.one_in(4)) {
     const std::uint32_t own = own_duration_ms(menu_.contract, draws_);

@@ -70,7 +70,7 @@ void CallSecrets::scrub_reply(ApiCall& call) const {
   if (returns_notifications(call.invocation.verb) && !result["ended"].is_null()) {
     result = result.with("ended", scrubbed_message(result["ended"]));
   }
-  result = scrubbed(result);
+  if (!secrets_.empty()) result = scrubbed(result);
 }
 
 }  // namespace causalcheck

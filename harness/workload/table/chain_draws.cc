@@ -295,7 +295,7 @@ void ChainDraws::add_node_reads() {
   if (plan_.clients == kPlanClientsMax) return;
   const ClientId reader = plan_.clients++;
   const std::vector<Datum>& keys = arguments_.keys();
-  for (const std::string& node : menu_.offer.nodes) {
+  for (const std::string& node : menu_.offer.library.nodes) {
     for (std::size_t i = 0; i < keys.size(); i += 1 + keys.size() / kFinalKeysMax) {
       add(reader, {ApiVerb::kGetAt, {}, Datum::of_list({keys[i], node})});
     }

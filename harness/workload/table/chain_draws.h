@@ -13,7 +13,7 @@ namespace causalcheck {
 
 /// Whether the final reads of `plan` compare the store's nodes.
 [[nodiscard]] inline bool reads_nodes(const ApiMenu& menu, const Plan& plan) {
-  return !menu.offer.nodes.empty() && plan.converges;
+  return !menu.offer.library.nodes.empty() && plan.converges;
 }
 
 /// Builds causal chains in a script: A writes x; B reads it and writes y; C reads y, and then x.

@@ -54,7 +54,8 @@ std::vector<Invocation> carrying_methods(const ScriptDraws& with) {
 void add_writes_after_damage(const ScriptDraws& with) {
   // The final reads of replicas are repeated until they agree.
   const model::Contract& contract = with.menu.contract;
-  if (!contract.is_one_session || !contract.sees_latest() || !with.menu.offer.nodes.empty()) return;
+  if (!contract.is_one_session || !contract.sees_latest() || !with.menu.offer.library.nodes.empty())
+    return;
   CallScript& script = with.plan.script;
   const auto places = places_written_in(script);
   if (places.empty()) return;

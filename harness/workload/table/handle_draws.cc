@@ -17,7 +17,7 @@ std::vector<Invocation> possible_methods_of(const Invocation& opener, const ApiM
     const ApiVerbRow& row = row_of(verb);
     const bool is_cursor = row.group == ApiGroup::kView && !opens_table(verb);
     const bool fits = opener.verb == ApiVerb::kBegin ? row.is_on_map() : row.only_reads_map();
-    if (!fits && !(is_cursor && menu.offer.nests_handles)) continue;
+    if (!fits && !(is_cursor && menu.offer.library.nests_handles)) continue;
     for (const Invocation& way : ways)
       if (way.verb == verb) methods.push_back(way);
     if (methods.empty() || methods.back().verb != verb) methods.push_back({verb});

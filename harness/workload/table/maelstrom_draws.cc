@@ -128,6 +128,7 @@ void pace_requests(const MaelstromWorkload& workload, Plan& plan) {
   // A process on a busy machine often needs longer than it did in the trial.
   constexpr std::uint32_t kPatienceOfProcessesMs = 50;
   ShapeDraws draws(plan.seed + 2);
+  const bool pauses = faults_in(plan.script).contains(FaultKind::kPause);
   for (ScriptEntry& entry : std::span(plan.script).first(settle_in(plan.script))) {
     if (!entry.is(Verb::kInvoke)) continue;
     NetworkTiming& timing = entry.timing;
@@ -136,9 +137,7 @@ void pace_requests(const MaelstromWorkload& workload, Plan& plan) {
     if (timing.wait_ms.value_or(0) == 0) continue;
     timing.wait_ms = std::max(*timing.wait_ms, kPatienceOfProcessesMs);
     // The fault has to last until the call is overdue. A paused node gets no request at all.
-    if (workload.is_totally_available && !faults_of(plan.faults).contains(FaultKind::kPause)) {
-      *timing.wait_ms += MaelstromWorkload::kTimeoutMs;
-    }
+    if (workload.is_totally_available && !pauses) *timing.wait_ms += MaelstromWorkload::kTimeoutMs;
   }
 }
 

@@ -182,12 +182,12 @@ Attempt<void> validate_offer(const Datum& json) {
     return Refusal::because(R"(the contract's durability is "sync", so the table needs sync)");
   }
   if (const Attempt<void> valid = validate_contract(json["contract"]); !valid) return valid;
-  if ((offer.contract.is_raft || !offer.contract.points.is_null()) && !offer.takes_points) {
+  if ((offer.contract.is_raft || !offer.contract.points.is_null()) && !offer.library.takes_points) {
     return Refusal::because(
         "the contract's raft and points need the library that comes with this program; update the "
         "one that the test uses");
   }
-  if (offer.contract.has_byte_keys() && !offer.takes_byte_keys) {
+  if (offer.contract.has_byte_keys() && !offer.library.takes_byte_keys) {
     return Refusal::because(
         "the contract's keys list the family bytes, but this table's keys are text; remove it. "
         "Byte keys need the current library for C++, Go, Python, or Rust without text()");

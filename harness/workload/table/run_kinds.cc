@@ -42,7 +42,7 @@ bool has_virtual_network(const StoreTraits& store) {
 /// Each kind at scale gets one in so many seeds. The numbers are odd, so that all other kinds give
 /// up some. A simulation, or a store whose process is killed, has time for only a few dozen.
 std::uint64_t seeds_per_scale(FaultSet faults, const StoreTraits& store) {
-  if (store.table != nullptr && store.table->offer.has_storage_calls) return 15;
+  if (store.table != nullptr && store.table->offer.library.has_storage_calls) return 15;
   if (store.table != nullptr && !menu_has(*store.table, ApiVerb::kReopen)) return 255;
   return (faults & kFaultsOfFolder).empty() ? 29 : 15;
 }
@@ -74,13 +74,18 @@ std::array<ScriptShare, 8> script_shares(const ApiMenu& menu, const Plan& plan, 
                                   : 3U},
       {kWatches, is_map && WatchDraws::is_offered(menu), 3},
       {kChains, is_map && (may_lag || !contract.is_one_session), may_lag ? 6U : 1U},
-      {kEffects, is_map && may_lag && menu.offer.settles && !plan.long_fault,
+      {kEffects, is_map && may_lag && menu.offer.library.settles && !plan.long_fault,
        contract.reads_own_writes || !is_calm ? 1U : 3U},
       {kSet, is_set, 1},
   }};
 }
 
 }  // namespace
+
+bool restarts_after_writes(const ApiMenu& menu, std::uint64_t seed) {
+  return menu.offer.network && !menu.offer.network->is_real_time && menu.contract.restarts &&
+         !aim_of(seed) && seed % 24 == 9;
+}
 
 KindOfRun kind_of_script(const ApiMenu& menu, const Plan& plan, bool is_calm, ShapeDraws& draws) {
   if (!is_calm && restarts_after_writes(menu, plan.seed) && can_run(KindOfRun::kMap, menu, plan))
@@ -119,7 +124,7 @@ KindOfRun kind_of_run(const PlanOptions& options, const Plan& plan, const StoreT
   const bool is_varied = variety.keys && !options.workload && options.clients > 1;
   const bool on_disk = store.is_in_folder && is_varied;
   const bool has_cascades =
-      store.table == nullptr || store.table->offer.needs_cascades || options.workload;
+      store.table == nullptr || store.table->offer.library.needs_cascades || options.workload;
   const bool contends = is_varied && variety.events && !plan.long_fault && store.table != nullptr &&
                         has_bursts(*store.table);
   const auto at_scale = [&](KindOfRun kind, std::uint64_t first_seed) {
@@ -155,7 +160,7 @@ bool can_scale(KindOfRun kind, const ApiMenu& menu) {
   if (menu.offer.network || !menu_has(menu, ApiVerb::kPut) || !menu_has(menu, ApiVerb::kGet))
     return false;
   if (kind == KindOfRun::kGenerations)
-    return menu_has(menu, ApiVerb::kReopen) || menu.offer.has_storage_calls;
+    return menu_has(menu, ApiVerb::kReopen) || menu.offer.library.has_storage_calls;
   // Large values could fill the store of a user, and a cache may count bytes.
   const model::Contract& contract = menu.contract;
   if (!contract.is_owned || contract.evicts || contract.capacity ||
@@ -165,7 +170,7 @@ bool can_scale(KindOfRun kind, const ApiMenu& menu) {
 }
 
 bool has_blocks(const ApiMenu& menu) {
-  return menu_has(menu, ApiVerb::kReopen) && !menu.offer.has_storage_calls;
+  return menu_has(menu, ApiVerb::kReopen) && !menu.offer.library.has_storage_calls;
 }
 
 bool is_synchronous(const TableOffer& offer) {

@@ -54,6 +54,10 @@ struct StoreTraits {
 [[nodiscard]] KindOfRun kind_of_run(const PlanOptions& options, const Plan& plan,
                                     const StoreTraits& store);
 
+/// Whether this run of nodes probes each kind of write, and restarts all nodes right after it.
+/// Seeds take turns, so that the shortest default campaign has one.
+[[nodiscard]] bool restarts_after_writes(const ApiMenu& menu, std::uint64_t seed);
+
 /// Draws the kind of a script, given the faults that meet its calls. KindOfRun::kScript if `menu`
 /// allows none.
 [[nodiscard]] KindOfRun kind_of_script(const ApiMenu& menu, const Plan& plan, bool is_calm,

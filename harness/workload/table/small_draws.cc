@@ -136,7 +136,7 @@ class SmallDraws {
     using enum FaultKind;
     ScriptEntry& entry = script().back();
     ScriptHold& hold = entry.hold.emplace();
-    const bool has_storage_calls = with_.menu.offer.has_storage_calls;
+    const bool has_storage_calls = with_.menu.offer.library.has_storage_calls;
     const bool seeks_write = fault && kFaultsOfWrites.contains(*fault);
     hold.counts_writes = has_storage_calls && changes_store(entry.invocation) &&
                          (seeks_write ? !draws_.one_in(6) : draws_.one_in(2));

@@ -219,24 +219,16 @@ void StoreGuard::decide(const RunInfo& run) {
   prefix_ = access_.is_owned && !meets_late_writes ? "" : run.id + 'm';
 }
 
-std::vector<ApiCall> StoreGuard::as_sent(std::span<const ApiCall> calls) const {
-  std::vector<ApiCall> sent(calls.begin(), calls.end());
-  for (ApiCall& one : sent) {
-    Invocation& call = one.invocation;
-    call = secrets_.revealed(std::move(call));
-    if (prefix_.empty()) continue;
-    if (access_.obstacle_to(call) != nullptr) {
-      call = {ApiVerb::kClose};  // of no handle, which every adapter skips
-      continue;
-    }
-    call = with_all_keys(call, access_.offer,
-                         [this](const Datum& key) { return Datum(prefix_ + key.text()); });
-    // Open ranges stay open while they show no foreign rows. A transaction could not be skipped.
-    if (!access_.is_alone || is_reused_ || call.verb == ApiVerb::kTransact) {
-      call = with_closed_ranges(call, prefix_, access_.offer.contract.ranges);
-    }
-  }
-  return sent;
+Invocation StoreGuard::as_sent(const Invocation& recorded) const {
+  Invocation call = secrets_.revealed(recorded);
+  if (prefix_.empty()) return call;
+  // Every adapter skips the closing of no handle.
+  if (access_.obstacle_to(call) != nullptr) return {ApiVerb::kClose};
+  call = with_all_keys(call, access_.offer,
+                       [this](const Datum& key) { return Datum(prefix_ + key.text()); });
+  // Open ranges stay open while they show no foreign rows. A transaction could not be skipped.
+  if (access_.is_alone && !is_reused_ && call.verb != ApiVerb::kTransact) return call;
+  return with_closed_ranges(call, prefix_, access_.offer.contract.ranges);
 }
 
 Datum StoreGuard::as_recorded(const Datum& result) const {
@@ -244,26 +236,30 @@ Datum StoreGuard::as_recorded(const Datum& result) const {
 }
 
 Result<std::size_t> StoreGuard::make_calls(std::span<ApiCall> calls, const SendCalls& send) {
-  std::vector<ApiCall> sent = as_sent(calls);
   std::unique_lock lock(mutex_);
   for (const ApiCall& call : calls) secrets_.note_arguments(call.invocation);
+  // An owned store mostly gets the calls as they are. Otherwise their recorded forms wait here.
+  std::vector<Invocation> recorded;
+  if (!prefix_.empty() || !access_.offer.operations.names_and_values().empty()) {
+    for (ApiCall& call : calls)
+      recorded.push_back(std::exchange(call.invocation, as_sent(call.invocation)));
+  }
   if (known_ != nullptr && (!access_.is_owned || may_be_reused())) {
-    for (const ApiCall& call : sent) known_->left.note_call(call, access_.offer, prefix_);
+    for (const ApiCall& call : calls) known_->left.note_call(call, access_.offer, prefix_);
   }
   lock.unlock();
-  Result<std::size_t> made = send_or_drain(sent, access_.offer, send);
+  Result<std::size_t> made = send_or_drain(calls, access_.offer, send);
   lock.lock();
-  for (const ApiCall& call : std::span(sent).first(made ? *made : sent.size())) {
+  for (const ApiCall& call : calls.first(made ? *made : calls.size())) {
     if (is_reused_ && row_of(call.invocation.verb).writes && call.reply.is_unknown())
       note_unanswered(call.invocation);
   }
+  for (std::size_t i = 0; i < recorded.size(); ++i) calls[i].invocation = std::move(recorded[i]);
   if (made.has_error()) return made;
   calls = calls.first(*made);
-  for (std::size_t i = 0; i < calls.size(); ++i) {
-    sent[i].invocation = std::move(calls[i].invocation);
-    calls[i] = std::move(sent[i]);
-    if (!prefix_.empty()) keep_own_part(calls[i]);
-    secrets_.scrub_reply(calls[i]);
+  for (ApiCall& call : calls) {
+    if (!prefix_.empty()) keep_own_part(call);
+    secrets_.scrub_reply(call);
   }
   // A cluster that could not be emptied is owned, but its counts include other keys.
   const bool are_counts_in_doubt =

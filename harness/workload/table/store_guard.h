@@ -55,8 +55,8 @@ class StoreGuard {
 
   /// As OffersApi::make_calls. A call that is withheld is skipped.
   [[nodiscard]] Result<std::size_t> make_calls(std::span<ApiCall> calls, const SendCalls& send);
-  /// `calls` as the store gets them, and a result as the history has it: for the user's model.
-  [[nodiscard]] std::vector<ApiCall> as_sent(std::span<const ApiCall> calls) const;
+  /// A call as the store gets it, and a result as the history has it: for the user's model.
+  [[nodiscard]] Invocation as_sent(const Invocation& recorded) const;
   [[nodiscard]] Datum as_recorded(const Datum& result) const;
 
   /// Whether runs with the last options have left keys.

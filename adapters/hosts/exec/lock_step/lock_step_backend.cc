@@ -8,6 +8,7 @@
 
 #include "checker/model/table_offer.h"
 #include "harness/store/owns_folder.h"
+#include "harness/store/parsed_offers.h"
 
 namespace causalcheck {
 namespace {
@@ -90,12 +91,12 @@ bool LockStepBackend::keeps_data() {
 Result<void> LockStepBackend::reset_table(const RunInfo& run) {
   api().remove_keys();
   deadlock_.reset();
-  const bool is_apart = TableOffer(api().api_offer()).is_apart == true;
+  const bool is_apart = offer_of(&api()).is_apart == true;
   if (!is_apart && !std::exchange(needs_new_keys_, true)) program_.warn(kKeepsData);
   const std::string id = is_apart ? kSameRunId : run.id;
   api().before_each_open([this, id] { begin_run_as(id); });
   Result<void> opened = reset_as(run, id);
-  program_.hide_lists(opened.has_error() || !TableOffer(api().api_offer_of_run()).is_owned);
+  program_.hide_lists(opened.has_error() || !offer_of_last_run(api()).is_owned);
   return opened;
 }
 

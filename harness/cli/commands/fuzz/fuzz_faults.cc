@@ -1,9 +1,6 @@
 #include "harness/cli/commands/fuzz/fuzz_faults.h"
 
-#include <sched.h>
-
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <cstdlib>
 #include <memory>
@@ -18,10 +15,10 @@
 #include "harness/faults/fault_powers.h"
 #include "harness/faults/file_system_choice.h"
 #include "harness/faults/long_fault_options.h"
-#include "harness/run/schedule/steady_runtime.h"
 #include "harness/store/offers_api.h"
 #include "harness/store/owns_cluster.h"
 #include "harness/store/owns_folder.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/support/machine_limits.h"
 #include "harness/workload/plan/long_fault.h"
 
@@ -44,7 +41,7 @@ bool has_one_long_fault(const FuzzArguments& a) {
 FaultSet default_of_cluster(const CampaignOptions& options, const FaultPowers& powers) {
   constexpr FaultSet kOfRequests{FaultKind::kDelay, FaultKind::kReset, FaultKind::kTruncate};
   const bool is_untargeted = options.runs && (options.runs == 1 || options.shards > 1);
-  return (powers.failover->failover_traits().kinds - kFaultsOnRequest) |
+  return (powers.failover->failover_traits().kinds - kFaultsOutsideProfiles) |
          (powers.proxied == nullptr || is_untargeted ? FaultSet() : kOfRequests);
 }
 
@@ -78,30 +75,9 @@ Attempt<FaultSet> kinds_asked_for(const FuzzArguments& a, const CampaignOptions&
   return kinds | FaultSet{FaultKind::kUpgrade};
 }
 
-// The load average would still count a build or a campaign that has just ended.
-std::uint32_t idle_processors() {
-  constexpr std::chrono::milliseconds kSampleInterval{5};
-  cpu_set_t allowed{};
-  if (::sched_getaffinity(0, sizeof allowed, &allowed) != 0) return 0;
-  std::array<int, 9> runnable{};  // threads, this one included
-  for (int& sample : runnable) {
-    SteadyRuntime().sleep_until(kSampleInterval);
-    const std::optional<int> now = runnable_threads();
-    if (!now) return 0;
-    sample = *now;
-  }
-  std::ranges::sort(runnable);
-  const int others = std::max(0, runnable[runnable.size() / 2] - 1);
-  // The others share the machine with us, and not our quota.
-  return std::min(usable_processors(),
-                  static_cast<std::uint32_t>(std::max(0, CPU_COUNT(&allowed) - others)));
-}
-
 /// How many nodes `backend` has, if they run in real time. Otherwise 0.
 std::uint32_t real_time_nodes(Backend& backend) {
-  const OffersApi* const api = powers_of(backend).api;
-  const std::optional<NetworkOffer> network =
-      api == nullptr ? std::nullopt : TableOffer(api->api_offer()).network;
+  const std::optional<NetworkOffer> network = offer_of(powers_of(backend).api).network;
   return network && network->is_real_time ? network->nodes : 0;
 }
 
@@ -157,27 +133,26 @@ Attempt<void> use_faults(const FuzzArguments& a, Backend& backend, CampaignOptio
 }
 
 void use_idle_processors(const FuzzArguments& a, Backend& backend, CampaignOptions& options) {
-  constexpr std::uint32_t kDefaultJobsMax = 8;
   OwnsFolder* const folder = powers_of(backend).folder;
   const DiskFaults* const disk = folder == nullptr ? nullptr : folder->disk_faults();
   if (a.jobs_given || options.runs || !options.time || !a.history.empty()) return;
   if (const std::uint32_t nodes = real_time_nodes(backend); nodes > 0) {
     constexpr std::uint32_t kNodesOfAProcessor = 16;  // they mostly wait
     options.jobs =
-        std::clamp(kNodesOfAProcessor * usable_processors() / nodes, 2U, kDefaultJobsMax);
+        std::clamp(kNodesOfAProcessor * usable_processors() / nodes, 2U, kAutomaticJobsMax);
     return;
   }
   const auto* const cluster = dynamic_cast<const OwnsCluster*>(&backend);
   const bool allows_copies = disk != nullptr ? disk->disk_traits().is_self_contained
                                              : cluster != nullptr && cluster->allows_copies();
-  if (!allows_copies) return;
-  options.jobs = std::clamp(idle_processors(), 1U, kDefaultJobsMax);
+  if (!allows_copies && !has_nodes(powers_of(backend))) return;
+  options.jobs = automatic_jobs();
   if (cluster == nullptr) return;
   // A cluster mostly waits.
   options.jobs_for_load = [load = std::make_shared<JobsForLoad>(options.jobs)] {
     return load->jobs();
   };
-  options.jobs = kDefaultJobsMax;
+  options.jobs = kAutomaticJobsMax;
 }
 
 }  // namespace causalcheck::cli

@@ -9,8 +9,8 @@ namespace causalcheck::cli {
 [[nodiscard]] Attempt<void> use_faults(const FuzzArguments& a, Backend& backend,
                                        CampaignOptions& options);
 
-/// Gives a campaign of a fixed time on a store in a folder one job for each idle processor, unless
-/// `a` has --jobs or two copies of the store could get in each other's way.
+/// Gives a campaign of a fixed time on nodes or on a store in a folder one job for each idle
+/// processor, unless `a` has --jobs or two copies of the store could get in each other's way.
 void use_idle_processors(const FuzzArguments& a, Backend& backend, CampaignOptions& options);
 
 }  // namespace causalcheck::cli

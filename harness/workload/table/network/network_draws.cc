@@ -12,6 +12,7 @@
 #include "harness/workload/table/dictionary.h"
 #include "harness/workload/table/network/lag_draws.h"
 #include "harness/workload/table/network/network_offer.h"
+#include "harness/workload/table/run_kinds.h"
 
 namespace causalcheck {
 namespace {
@@ -459,11 +460,6 @@ bool has_rough_links(const ApiMenu& menu, std::uint64_t seed) {
          ShapeDraws(split_mix(seed) + 32).below(8) < (menu.network.call_ms > 0 ? 5U : 2U);
 }
 
-bool restarts_after_writes(const ApiMenu& menu, std::uint64_t seed) {
-  return menu.offer.network && !menu.offer.network->is_real_time && menu.contract.restarts &&
-         !aim_of(seed) && seed % 24 == 9;
-}
-
 bool has_absence(const ApiMenu& menu, std::uint64_t seed) {
   if (!menu.offer.network || menu.offer.network->is_real_time || aim_of(seed)) return false;
   const std::uint32_t tick = menu.network.shortest_timer_ms;
@@ -489,7 +485,6 @@ void draw_network(ShapeDraws& draws, const ApiMenu& menu, FaultSet armed, bool i
                   Plan& plan) {
   plan.script =
       NetworkDraws(draws, menu, armed, plan.seed).make(std::move(plan.script), is_sequential);
-  plan.faults = names_of(faults_in(plan.script));
   plan.converges = true;
 }
 

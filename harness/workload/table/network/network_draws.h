@@ -10,10 +10,6 @@ namespace causalcheck {
 /// keys.
 [[nodiscard]] bool has_rough_links(const ApiMenu& menu, std::uint64_t seed);
 
-/// Whether this run probes each kind of write, and restarts all nodes right after it. Seeds take
-/// turns, so that the shortest default campaign has one.
-[[nodiscard]] bool restarts_after_writes(const ApiMenu& menu, std::uint64_t seed);
-
 /// Whether this run keeps one node away for longer than every timer, while its keys are overwritten
 /// and deleted. Seeds take turns, and costly runs are rarer.
 [[nodiscard]] bool has_absence(const ApiMenu& menu, std::uint64_t seed);

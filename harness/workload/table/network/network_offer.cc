@@ -45,7 +45,7 @@ Attempt<void> validate_protocol_terms(const TableOffer& offer) {
     return Refusal::because(
         "only a restart can test kept_needs_sync; remove it or restarts: false from the contract");
   }
-  if (contract.kept_needs_sync && !offer.checks_events) {
+  if (contract.kept_needs_sync && !offer.library.checks_events) {
     return Refusal::because(
         "kept_needs_sync needs the library that comes with this program; update the one that the "
         "test uses");
@@ -101,6 +101,19 @@ Attempt<void> validate_network(const TableOffer& offer) {
     return Refusal::because("skew_ms, failover_ms and lag_ms of nodes can be at most an hour");
   }
   return validate_protocol_terms(offer);
+}
+
+// Each call makes many messages, so keys are few. A value that repeats hides a lost write, which is
+// how most bugs of protocols show. The network makes calls overlap by itself.
+HostShares shares_of_nodes(const NetworkOffer& network) {
+  return {.readers = network.nodes,
+          .runs_per_overlap = 10,
+          .runs_per_varied_values = 8,
+          .few_keys_max = 1,
+          .takes_many_keys = false,
+          .takes_faults_and_waits = false,
+          .always_settles = true,
+          .may_leave_calls_open = true};
 }
 
 std::string_view why_not_on_network(FaultKind kind, const TableOffer& offer) {

@@ -5,6 +5,7 @@
 #include "checker/model/table_offer.h"
 #include "harness/support/text/refusal.h"
 #include "harness/workload/plan/fault_kind.h"
+#include "harness/workload/table/host_shares.h"
 
 // What can be done to a set of nodes, given its offer.
 namespace causalcheck {
@@ -14,6 +15,8 @@ namespace causalcheck {
 
 /// Errors: a set of nodes that cannot run, or a field for nodes in the contract of another table.
 [[nodiscard]] Attempt<void> validate_network(const TableOffer& offer);
+
+[[nodiscard]] HostShares shares_of_nodes(const NetworkOffer& network);
 
 // The rest needs an offer with `network`.
 

@@ -42,7 +42,7 @@ class NodeDraws {
     const std::optional<NetworkChange> jitter = has_faults ? draw_jitter() : std::nullopt;
     if (jitter) add(*jitter);
     const bool keeps_unsynced =
-        menu_.contract.kept_needs_sync && menu_.offer.takes_points && roughness_.one_in(2);
+        menu_.contract.kept_needs_sync && menu_.offer.library.takes_points && roughness_.one_in(2);
     for (ScriptEntry& entry : std::span(given).first(settle)) {
       Invocation& call = entry.invocation;
       if (menu_.contract.takes_node(call)) {
@@ -74,7 +74,7 @@ class NodeDraws {
     const FaultKind kind = allowed_.contains(FaultKind::kReorder) && !roughness_.one_in(3)
                                ? FaultKind::kReorder
                                : FaultKind::kDelay;
-    if (!menu_.offer.takes_points || menu_.offer.network->is_real_time || is_sequential_ ||
+    if (!menu_.offer.library.takes_points || menu_.offer.network->is_real_time || is_sequential_ ||
         aim_of(seed_) || !allowed_.contains(kind) || !roughness_.one_in(5))
       return std::nullopt;
     const std::uint32_t ms = roughness_.one_of<3>({3, 10, 3 + menu_.network.failover_ms / 10});
@@ -86,7 +86,7 @@ class NodeDraws {
     const auto idles = [](const ScriptEntry& entry) {
       return entry.invocation.verb == ApiVerb::kWait || outlasts_lag(entry);
     };
-    return menu_.offer.checks_events && menu_has(menu_, ApiVerb::kInvariant) &&
+    return menu_.offer.library.checks_events && menu_has(menu_, ApiVerb::kInvariant) &&
            std::ranges::none_of(given, idles);
   }
 
@@ -166,7 +166,6 @@ class NodeDraws {
 
 void draw_node_terms(const ApiMenu& menu, FaultSet allowed, bool is_sequential, Plan& plan) {
   plan.script = NodeDraws(menu, allowed, is_sequential, plan).make(std::move(plan.script));
-  plan.faults = names_of(faults_in(plan.script));
 }
 
 }  // namespace causalcheck
