@@ -458,6 +458,7 @@ causalcheck_add_library(
     workload/table/client_restarts.cc workload/table/client_restarts.h
     workload/table/effect_draws.cc workload/table/effect_draws.h
     workload/table/fault_draws.cc workload/table/fault_draws.h
+    workload/table/fill_draws.cc workload/table/fill_draws.h
     workload/table/cluster_draws.cc workload/table/cluster_draws.h
     workload/table/damage_draws.cc workload/table/damage_draws.h
     workload/table/life_draws.cc workload/table/life_draws.h

@@ -19,6 +19,7 @@
 #include "harness/workload/table/damage_draws.h"
 #include "harness/workload/table/effect_draws.h"
 #include "harness/workload/table/fault_draws.h"
+#include "harness/workload/table/fill_draws.h"
 #include "harness/workload/table/handle_draws.h"
 #include "harness/workload/table/life_draws.h"
 #include "harness/workload/table/maelstrom_draws.h"
@@ -367,7 +368,7 @@ class ApiScriptMaker {
     weigh_methods();
     if (arguments_.keys().size() > kFewKeysMax && methods_.uses(ApiVerb::kPut) &&
         !faults_.has_long_faults()) {
-      fill_and_thin_out();
+      fill_and_thin_out(parts(), layout_);
     }
     calls_.add_calls();
     if (host_.always_settles) return add_final_reads();
@@ -389,40 +390,6 @@ class ApiScriptMaker {
       layout_.length = std::min(layout_.length, kAimedCalls);
       calls_.add_calls();
     }
-  }
-
-  // Random calls keep a store at one size. Nodes split and merge, and tables resize, when it
-  // changes.
-  void fill_and_thin_out() {
-    for (const std::size_t place : arguments_.sweep()) {
-      calls_.add_call(first_way_of(menu_, ApiVerb::kPut), "A").arguments =
-          Datum::of_list({arguments_.key_at(place), arguments_.value()});
-    }
-    if (faults_.restarts_process() && cut_after_range_delete()) return;
-    if (!menu_has(menu_, deleting_verb(menu_)) || draws_.one_in(3)) return;
-    layout_.length /= 2;
-    if (draws_.one_in(2)) calls_.add_calls();
-    const std::vector<std::size_t> places = arguments_.sweep();
-    const std::size_t count = places.size() * draws_.between(3, 8) / 8;
-    const std::size_t first = draws_.one_in(2) ? 0 : draws_.below(places.size() - count + 1);
-    const auto deletes_per_call = static_cast<std::uint32_t>(2 + count / layout_.length);
-    for (std::size_t i = first; i < first + count; ++i) {
-      calls_.add_call(first_way_of(menu_, deleting_verb(menu_)), "A").arguments =
-          Datum::of_list({arguments_.key_at(places[i])});
-      if (draws_.one_in(deletes_per_call)) calls_.add_next_call("A");
-    }
-  }
-
-  // The next write would sync what a delete of many keys has left unsynced.
-  bool cut_after_range_delete() {
-    std::vector<Invocation> deletes = menu_.methods;
-    std::erase_if(deletes, [this](const Invocation& one) {
-      return row_of(one.verb).group != ApiGroup::kRangeDelete || !arguments_.suit(one.verb);
-    });
-    if (deletes.empty() || draws_.one_in(2)) return false;
-    calls_.add_drawn_call(draws_.pick(deletes), "A");
-    faults_.add_last_cut();
-    return true;
   }
 
   // Each element is a key of its own, so that no later write hides its loss.
