@@ -52,7 +52,7 @@ pub use error::{Error, Rejected, Result, Unavailable};
 pub use json::Value;
 pub use node::{Handled, Node, Nodes, Timer};
 pub use table::{AnyTable, Exclusive, Later, Shared, Table};
-pub use test::Test;
+pub use test::{Test, AUTO_JOBS};
 pub use watch::{Change, Watcher};
 
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -9,6 +9,9 @@ extern "C" {
     fn dup2(from: i32, to: i32) -> i32;
 }
 
+/// For [`Test::jobs`]: one job on each idle processor.
+pub const AUTO_JOBS: usize = usize::MAX;
+
 /// Describes a store and its test. By default it runs for ten seconds, without faults, and touches only keys with a new prefix.
 #[derive(Clone, Debug, Default)]
 #[must_use = "a Test does nothing before check or serve"]
@@ -114,13 +117,9 @@ impl Test {
         self.flag(format!("--clients={count}"))
     }
 
+    /// A number, or [`AUTO_JOBS`].
     pub fn jobs(self, count: usize) -> Self {
-        self.flag(format!("--jobs={count}"))
-    }
-
-    /// One job for each idle processor.
-    pub fn auto_jobs(self) -> Self {
-        self.flag("--jobs=auto")
+        self.flag(if count == AUTO_JOBS { "--jobs=auto".into() } else { format!("--jobs={count}") })
     }
 
     pub fn file_system(self, model: FileSystem) -> Self {

@@ -1,12 +1,12 @@
-use causalcheck::{Table, Test};
+use causalcheck::{Table, Test, AUTO_JOBS};
 use std::collections::HashMap;
 
 // For crashes and power loss, open the store in `_env.folder()`, and add `.folder().faults(...)`.
 // `disposable` lets the test destroy all data of the store. Remove it if the store has any that you want to keep.
-// `auto_jobs` makes runs on each idle processor. Remove it if two stores cannot work at the same time.
+// `jobs` makes runs on each idle processor. Remove it if two stores cannot work at the same time.
 #[test]
 fn @name@_holds() {
-    Test::new().disposable().strict().auto_jobs().check(|_env| {
+    Test::new().disposable().strict().jobs(AUTO_JOBS).check(|_env| {
         let store = HashMap::new(); // replace with your store
         Ok(Table::exclusive(store) // or Table::shared, whose calls overlap
             .put(|store, key, value| {
