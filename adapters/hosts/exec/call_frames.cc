@@ -51,10 +51,10 @@ void pack_call(const Invocation& call, ClientId client, std::string& out) {
 std::vector<ApiCall> unpack_calls(std::string_view bytes) {
   std::vector<ApiCall> calls;
   for (PackedReader in(bytes); !in.is_done();) {
-    const std::uint64_t verb = in.count();
-    if (verb >= kApiVerbs.size()) throw std::invalid_argument("a packed call has an unknown verb");
+    const std::uint64_t row = in.count();
+    if (row >= kApiVerbs.size()) throw std::invalid_argument("a packed call has an unknown verb");
     ApiCall& call = calls.emplace_back();
-    call.invocation.verb = static_cast<ApiVerb>(verb);
+    call.invocation.verb = static_cast<ApiVerb>(row);
     if (const Datum way = in.datum(); way.is_text()) call.invocation.way = way.text();
     call.invocation.arguments = in.datum();
     call.invocation.on = in.datum();
