@@ -34,6 +34,7 @@
 #include "harness/support/current_exception.h"
 #include "harness/support/files/file_name.h"
 #include "harness/support/files/files.h"
+#include "harness/support/files/own_program.h"
 #include "harness/support/text/words.h"
 #include "harness/testing/named_backend_test.h"
 #include "harness/testing/stop_signals.h"
@@ -453,9 +454,8 @@ BackendTestResult replay_saved_run(const std::string& folder, const BackendMaker
 }
 
 std::string program_word() {
-  std::error_code error;
-  const fs::path program = fs::read_symlink("/proc/self/exe", error);
-  return error ? "the-test-program" : shell_word(program.string());
+  const fs::path program = own_program();
+  return program.empty() ? "the-test-program" : shell_word(program.string());
 }
 
 }  // namespace causalcheck

@@ -3,7 +3,8 @@
 import os
 import re
 
-from tests.program import SOURCE, ProgramTest
+from tests.cluster.toy import ClusterTest
+from tests.program import FIND_ONLY, SOURCE, ProgramTest
 
 
 def install_commands(word: str) -> str:
@@ -67,6 +68,20 @@ class ReleaseFiles(ReleaseTest):
         for value, code in ("null", 0), ("7", 2):
             self.write("store.ts", f"import {{serve}} from 'causalcheck'; serve({{put() {{}}, get: () => {value}}});")
             self.sh(tsc, code)
+
+
+class Servers(ClusterTest):
+    def test_each_file_simulates_a_server_and_replays_it_from_another_place(self) -> None:
+        cluster = self.toy(nodes=1, adapter="PYTHONPATH=. python3 -B toy_table.py")
+        self.env["TOY"] = "no-fsync"
+        for file, unpack in (("*.tar.gz", "tar -xf $file -C here"), ("*.tgz", "tar -xf $file -C here"),
+                             ("*.whl", "python3 -m zipfile -e $file here; chmod -R +x here"), ("_*.deb", "dpkg-deb -x $file here")):
+            with self.subTest(file):
+                self.sh(f"rm -rf here 'far away' causalcheck-out; mkdir here; file=$(ls '{os.environ['RELEASE_FILES']}'/causalcheck{file}); {unpack}")
+                program = self.sh("cd here; find . -path '*/bin/causalcheck'").strip()
+                self.sh(f"here/{program} fuzz {cluster} --simulate --vary none --events 240 --faults power-loss --seed 1 --runs 5 {FIND_ONLY}", 1)
+                said = self.sh(f"mv here 'far away'; 'far away'/{program} replay causalcheck-out/cluster*", 1)
+                self.assertIn("identical history, byte for byte", said)
 
 
 class Fetched(ProgramTest):

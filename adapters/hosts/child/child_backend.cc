@@ -15,6 +15,7 @@
 #include "adapters/hosts/child/api_child.h"
 #include "adapters/hosts/child/home.h"
 #include "harness/run/record/call_session.h"
+#include "harness/support/files/own_program.h"
 #include "harness/support/text/shell_word.h"
 
 namespace causalcheck {
@@ -25,10 +26,7 @@ constexpr std::chrono::seconds kOpenLimit{8};
 
 /// The program that is the child: this one, or the one that was built or installed with it.
 Result<std::string> find_program() {
-  std::error_code ignored;
-  const std::filesystem::path self = std::filesystem::read_symlink("/proc/self/exe", ignored);
-  if (self.filename() == "causalcheck") return self.string();
-  const std::filesystem::path places[] = {self.parent_path() / "causalcheck",
+  const std::filesystem::path places[] = {own_program().parent_path() / "causalcheck",
                                           CAUSALCHECK_PROGRAM_BUILT, CAUSALCHECK_PROGRAM_INSTALLED};
   for (const std::filesystem::path& place : places) {
     if (::access(place.c_str(), X_OK) == 0) return place.string();

@@ -5,13 +5,13 @@
 #include <unistd.h>
 
 #include <chrono>
-#include <filesystem>
 #include <nlohmann/json.hpp>
 
 #include "adapters/hosts/virtual_time/kept_inputs.h"
 #include "adapters/support/servers/child_process.h"
 #include "harness/support/files/file_descriptor.h"
 #include "harness/support/files/files.h"
+#include "harness/support/files/own_program.h"
 #include "harness/support/secrets.h"
 
 namespace causalcheck {
@@ -92,8 +92,7 @@ std::string outcome_to_json(const SimulatorOutcome& outcome) {
 SimulatedRequest simulate_request(const GuestRequest& request, std::uint64_t seed,
                                   std::set<std::string> kept_paths,
                                   const std::function<bool()>& goes_on) {
-  std::error_code unknown;
-  const std::filesystem::path program = std::filesystem::read_symlink("/proc/self/exe", unknown);
+  const std::string program = own_program();
   kept_paths.insert(program);
   for (const auto& [name, value] : virtual_time::kept_variables())
     virtual_time::add_paths_in(value, kept_paths);

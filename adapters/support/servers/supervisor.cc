@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "adapters/support/servers/child_process.h"
+#include "harness/support/files/own_program.h"
 #include "harness/support/files/temporary_folder.h"
 
 namespace causalcheck {
@@ -30,18 +31,12 @@ constexpr std::chrono::seconds kAnswerLimit{30};
 
 std::string reason(int error) { return std::generic_category().message(error); }
 
-/// Where the running program lies.
-std::filesystem::path own_folder() {
-  std::error_code ignored;
-  return std::filesystem::read_symlink("/proc/self/exe", ignored).parent_path();
-}
-
 /// Where the supervisor's program is: where the environment says, beside us, in the build that this
 /// library came from, or where it is installed.
 std::optional<std::filesystem::path> find_supervisor() {
   if (const char* told = std::getenv("CAUSALCHECK_SUPERVISOR"); told != nullptr) return told;
   std::vector<std::filesystem::path> places;
-  if (const std::filesystem::path folder = own_folder(); !folder.empty()) {
+  if (const std::filesystem::path folder = own_program().parent_path(); !folder.empty()) {
     places.push_back(folder / "causalcheck-supervisor");
     places.push_back(folder.parent_path() / CAUSALCHECK_SUPERVISOR_FROM_PREFIX);
   }
@@ -69,7 +64,7 @@ Result<std::unique_ptr<Supervisor>> Supervisor::start(const std::vector<std::str
     return failed(
         fmt::format("the program causalcheck-supervisor is missing. Copy it, too, into {}; "
                     "where causalcheck is installed, it is {}",
-                    own_folder().string(), CAUSALCHECK_SUPERVISOR_FROM_PREFIX));
+                    own_program().parent_path().string(), CAUSALCHECK_SUPERVISOR_FROM_PREFIX));
   }
   std::array<int, 2> sockets = {-1, -1};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sockets.data()) != 0) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "adapters/support/servers/child_process.h"
+#include "harness/support/files/own_program.h"
 
 namespace causalcheck::cli {
 namespace {
@@ -49,10 +50,8 @@ std::string libraries_near(const fs::path& program) {
 OwnPlace own_place() {
   OwnPlace place;
   std::error_code error;
-  fs::path program = fs::read_symlink("/proc/self/exe", error);
-  if (error) return place;
-  // That of the archive runs inside the loader beside it (packaging/launcher).
-  if (program.filename() == "causalcheck-ld") program.replace_filename("causalcheck");
+  const fs::path program = own_program();
+  if (program.empty()) return place;
   place.libraries = libraries_near(program);
   fs::path folder = program.parent_path();
   if (has_package(folder.parent_path())) place.prefix = folder.parent_path().string();
