@@ -17,9 +17,8 @@ namespace causalcheck {
 namespace {
 
 std::chrono::nanoseconds most_allowance(const CampaignOptions& options) {
-  constexpr std::chrono::nanoseconds kMost = 3 * kDefaultTime;
-  if (options.time != kDefaultTime || !options.max_time) return {};
-  return std::min(kMost, *options.max_time - kDefaultTime);
+  if (!options.max_time || !options.time || *options.time > kDefaultTime) return {};
+  return std::min(3 * *options.time, *options.max_time - *options.time);
 }
 
 // The load average would still count a build or a campaign that has just ended.
@@ -59,13 +58,15 @@ double share_of_processor() {
 }
 
 LoadAllowance::LoadAllowance(const CampaignOptions& options, std::function<double()> share)
-    : most_(most_allowance(options)), share_(std::move(share)) {}
+    : time_(options.time.value_or(std::chrono::nanoseconds())),
+      most_(most_allowance(options)),
+      share_(std::move(share)) {}
 
 std::chrono::nanoseconds LoadAllowance::after(std::chrono::nanoseconds elapsed) const {
   constexpr std::chrono::milliseconds kSampleInterval{50};
   const std::lock_guard lock(mutex_);
   // A budget that is over must not begin again.
-  const bool is_over = sampled_at_ >= kDefaultTime + lost_;
+  const bool is_over = sampled_at_ >= time_ + lost_;
   if (lost_ < most_ && !is_over && elapsed - sampled_at_ >= kSampleInterval) {
     const auto since = elapsed - std::exchange(sampled_at_, elapsed);
     lost_ += std::chrono::duration_cast<std::chrono::nanoseconds>(since * (1 - share_()));

@@ -21,8 +21,8 @@ inline constexpr std::uint32_t kAutomaticJobsMax = 8;
 /// campaign causes that by itself.
 [[nodiscard]] double share_of_processor();
 
-/// The time that the default budget gets on top, so that a busy machine does not weaken a test.
-/// Other budgets get none. Thread-safe.
+/// The time that the default budget, or a part of it, gets on top, so that a busy machine does not
+/// weaken a test. A longer budget gets none, nor does one without `max_time`. Thread-safe.
 class LoadAllowance {
  public:
   explicit LoadAllowance(const CampaignOptions& options,
@@ -32,6 +32,7 @@ class LoadAllowance {
   [[nodiscard]] std::chrono::nanoseconds after(std::chrono::nanoseconds elapsed) const;
 
  private:
+  const std::chrono::nanoseconds time_;
   const std::chrono::nanoseconds most_;
   const std::function<double()> share_;
   mutable std::mutex mutex_{};

@@ -24,7 +24,7 @@ CampaignOptions with_default_budget() {
 seconds length_of_campaign(const CampaignOptions& options, double share) {
   const LoadAllowance allowance(options, [share] { return share; });
   seconds elapsed{};
-  while (elapsed < kDefaultTime + allowance.after(elapsed)) ++elapsed;
+  while (elapsed < *options.time + allowance.after(elapsed)) ++elapsed;
   return elapsed;
 }
 
@@ -34,12 +34,24 @@ TEST(DefaultBudget, MakesUpForABusyMachine) {
   EXPECT_EQ(length_of_campaign(with_default_budget(), 0.01), seconds(40));
 }
 
+// The smallest programs, the small plans and the other runs are three campaigns.
+TEST(DefaultBudget, MakesUpForABusyMachineInEachOfItsParts) {
+  CampaignOptions part = with_default_budget();
+  part.time = seconds(2);
+  EXPECT_EQ(length_of_campaign(part, 1), seconds(2));
+  EXPECT_EQ(length_of_campaign(part, 0.5), seconds(4));
+  EXPECT_EQ(length_of_campaign(part, 0.01), seconds(8));
+}
+
 TEST(DefaultBudget, LeavesTimesThatAreSetAlone) {
   CampaignOptions options = with_default_budget();
   options.max_time = seconds(12);
   EXPECT_EQ(length_of_campaign(options, 0.5), seconds(12));
   options.max_time.reset();
   EXPECT_EQ(length_of_campaign(options, 0.5), seconds(10));
+  options = with_default_budget();
+  options.time = seconds(11);
+  EXPECT_EQ(length_of_campaign(options, 0.5), seconds(11));
 }
 
 TEST(DefaultBudget, StaysOver) {
