@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <stdexcept>
+#include <utility>
 
 namespace engines {
 
@@ -9,6 +10,15 @@ Rows arranged(Rows rows, const Range& range) {
   if (range.reverse) std::reverse(rows.begin(), rows.end());
   rows.resize(std::min(rows.size(), range.limit));
   return rows;
+}
+
+Rows rows_in(const std::map<std::string, std::string>& all, const Range& range) {
+  Rows rows;
+  for (auto row = all.lower_bound(range.from); row != all.end() && range.ends_after(row->first);
+       ++row) {
+    rows.emplace_back(*row);
+  }
+  return arranged(std::move(rows), range);
 }
 
 std::vector<Value> Reader::get_many(const std::vector<std::string>& keys) {

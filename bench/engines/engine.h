@@ -43,6 +43,7 @@ inline std::string successor(const std::string& key) { return key + '\0'; }
 
 /// Applies the direction and the limit of `range` to its rows, given in ascending order.
 Rows arranged(Rows rows, const Range& range);
+Rows rows_in(const std::map<std::string, std::string>& all, const Range& range);
 
 /// A missing value counts as zero.
 inline std::int64_t number_in(const Value& value) { return value ? std::stoll(*value) : 0; }

@@ -20,14 +20,7 @@ class MapEngine final : public Engine {
     return found == rows_.end() ? Value() : found->second;
   }
 
-  Rows scan(const Range& range) override {
-    Rows rows;
-    for (auto row = rows_.lower_bound(range.from);
-         row != rows_.end() && range.ends_after(row->first); ++row) {
-      rows.emplace_back(*row);
-    }
-    return arranged(std::move(rows), range);
-  }
+  Rows scan(const Range& range) override { return rows_in(rows_, range); }
 
  private:
   std::map<std::string, std::string> rows_{};

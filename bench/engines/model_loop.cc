@@ -20,15 +20,6 @@ Value model_get(const Model& model, const std::string& key) {
   return found == model.end() ? Value() : found->second;
 }
 
-Rows model_scan(const Model& model, const Range& range) {
-  Rows rows;
-  for (auto row = model.lower_bound(range.from); row != model.end() && range.ends_after(row->first);
-       ++row) {
-    rows.emplace_back(*row);
-  }
-  return arranged(std::move(rows), range);
-}
-
 class ModelLoop {
  public:
   ModelLoop(const Kind& kind, const Setup& setup, Random& random)
@@ -121,7 +112,7 @@ class ModelLoop {
   void erase_range() {
     const Range range = narrow_range();
     engine_->erase_range(range);
-    for (const Row& row : model_scan(model_, range)) model_.erase(row.first);
+    for (const Row& row : rows_in(model_, range)) model_.erase(row.first);
   }
 
   void update() {
@@ -143,7 +134,7 @@ class ModelLoop {
   void read(Reader& reader, const Model& model) {
     if (random_.one_in(8)) {
       const Range range = range_to_read();
-      require(reader.scan(range) == model_scan(model, range), "scan differs from the model");
+      require(reader.scan(range) == rows_in(model, range), "scan differs from the model");
     } else if (random_.one_in(10)) {
       const std::string a = any_key(), b = any_key();
       require(reader.get_many({a, b}) == std::vector{model_get(model, a), model_get(model, b)},
@@ -156,7 +147,7 @@ class ModelLoop {
 
   void compare_all(Reader& reader, const Model& model) {
     const Range all{.reverse = random_.one_in(2)};
-    require(reader.scan(all) == model_scan(model, all), "a full scan differs from the model");
+    require(reader.scan(all) == rows_in(model, all), "a full scan differs from the model");
     for (std::size_t index = 0; index < keys_; ++index) {
       const std::string key = key_at(index);
       require(reader.get(key) == model_get(model, key), "get differs from the model");
@@ -167,7 +158,7 @@ class ModelLoop {
     if (views_.size() < kOpenViews && random_.one_in(1'000)) {
       const Range range = range_to_read();
       views_.push_back({engine_->snapshot(), model_, engine_->iterate(range),
-                        model_scan(model_, range), call_ + random_.among({20, 500, 3'000})});
+                        rows_in(model_, range), call_ + random_.among({20, 500, 3'000})});
     }
     for (View& view : views_) {
       if (random_.one_in(20)) read(*view.snapshot, view.model);
