@@ -64,6 +64,17 @@ const BUGS = {
     cache.set('__proto__', 'v');
     return {expected: ['v', ['__proto__']], got: [cache.get('__proto__'), cache.keys()]};
   },
+  async 'memory-cache'() {
+    const cache = load('memory-cache');
+    withClock((move) => {
+      cache.put('a', 'old', 1);
+      move(2);
+      cache.get('a');
+      cache.put('a', 'new');
+    });
+    await sleep(5);
+    return {expected: 'new', got: cache.get('a')};
+  },
   async 'cacache'() {
     const cacache = load('cacache'), folder = fs.mkdtempSync(`${os.tmpdir()}/cacache-`);
     await cacache.put(folder, 'a', 'other');
