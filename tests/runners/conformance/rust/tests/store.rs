@@ -177,6 +177,12 @@ fn with_option(test: Test, name: &str, value: &Value) -> Test {
     }
 }
 
+fn dictionary(lists: &Value) -> Dictionary {
+    let sizes: Vec<_> = lists["sizes"].items().iter().map(|size| size.int() as usize).collect();
+    let durations: Vec<_> = lists["durations"].items().iter().map(millis).collect();
+    Dictionary::new().keys(&texts(&lists["keys"])).values(&texts(&lists["values"])).sizes(&sizes).durations(&durations)
+}
+
 fn with_field(contract: Contract, name: &str, value: &Value) -> Contract {
     match name {
         "consistency" => contract.consistency(word(value, &[Consistency::Causal, Consistency::Linearizable])),
@@ -204,6 +210,8 @@ fn with_field(contract: Contract, name: &str, value: &Value) -> Contract {
         "redelivery_ms" => contract.redelivery(millis(value)),
         "lag_ms" => contract.lag(millis(value)),
         "watch" => contract.watch(&texts(value)),
+        "points" => contract.points(&texts(value)),
+        "dictionary" => contract.dictionary(dictionary(value)),
         "untested" => contract.untested(&texts(value)),
         _ => panic!("unknown field {name}"),
     }
