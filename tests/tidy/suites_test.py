@@ -16,7 +16,7 @@ class Suites(unittest.TestCase):
 
     def test_each_pattern_names_cases_of_its_file(self) -> None:
         for entry, pattern in re.findall(r"^!?(\w+)\.(.*)", (TESTS / "extended_tests.txt").read_text(), re.MULTILINE):
-            text = "".join(file.read_text() for file in TESTS.glob(f"*/{entry}.*"))
+            text = "".join(file.read_text() for folder in ("*", "runners/conformance") for file in TESTS.glob(f"{folder}/{entry}.*"))
             self.assertEqual([word for word in re.findall(r"\w+", pattern) if word not in text], [], entry)
 
     def test_a_case_is_in_exactly_one_suite(self) -> None:
