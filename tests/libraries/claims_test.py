@@ -101,6 +101,10 @@ class Claims(ProgramTest):
             said = self.sh(f"python3 -c 'import causalcheck.simulation; causalcheck.{call}'", 1)
             self.assertIn(f"did you mean '{meant}'?", said)
 
+    def test_python_refuses_a_verb_in_camel_case(self) -> None:
+        self.write("table.py", "from causalcheck.api import serve\nserve(lambda env: {'put': print, 'get': print, 'putMany': print})")
+        self.assertIn("rename putMany to put_many", self.sh("causalcheck fuzz 'exec:python3 table.py' --runs 1", 4))
+
     def test_a_misspelt_field_of_hello_is_refused_and_a_field_of_its_own_is_not(self) -> None:
         for hello, meant in (({"claim": ["real-time"]}, "claims"), ({"claim": "real-time"}, "claims"),
                              ({"lagMs": 5}, "lag_ms")):

@@ -82,7 +82,11 @@ class Clock:
 def _parts(method: str) -> tuple[str, str]:
     """"putIfAbsent.setnx" as ("put_if_absent", "setnx")."""
     verb, _, way = method.partition(".")
-    return re.sub("[A-Z]", lambda capital: "_" + capital[0].lower(), verb), way
+    return snake_case(verb), way
+
+
+def snake_case(name: str) -> str:
+    return re.sub("[A-Z]", lambda capital: "_" + capital[0].lower(), name)
 
 
 def camel_case(name: str) -> str:

@@ -19,7 +19,7 @@ from ._api_keys import has_byte_keys, keys_as_bytes
 from ._api_model import OwnModel, has_map
 from ._api_node import Invariant, Node, Nodes
 from ._api_points import points
-from ._api_store import MISSING, Clock, OpenStore, Table, blocking, camel_case, connect_arguments, function_of
+from ._api_store import MISSING, Clock, OpenStore, Table, blocking, camel_case, connect_arguments, function_of, snake_case
 
 if TYPE_CHECKING:
     from ._api_network import Network
@@ -104,6 +104,8 @@ def _offer_of(table: Table) -> _Json:
         ways = {f".{way}": one for way, one in given.items()} if isinstance(given, dict) else {"": given}
         if not ways or not all(map(callable, ways.values())):
             raise TypeError(f"{name} has to be a function, or a dict of functions; declarations belong into contract")
+        if snake_case(name) not in table and not table.get("connect"):  # the tables of its clients may spell it right
+            raise TypeError(f"Python writes verbs in snake case: rename {name} to {snake_case(name)}")
         verbs += [camel_case(name) + way for way in ways]
     operations = table.get("operations", {})
     for name, operation in operations.items():
