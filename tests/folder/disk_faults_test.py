@@ -54,6 +54,42 @@ class DiskTest(FolderTest):
         return str(result["violations"][0]["counterexample"])
 
 
+class RangeDeletes(DiskTest):
+    # The verb that is named on the command line does not sync if it deletes more than 100 keys.
+    STORE = """
+import json, os, sys
+from causalcheck.api import serve
+def make(env):
+    log = open(f"{env.folder}/log", "a+")
+    os.fsync(os.open(env.folder, os.O_RDONLY))
+    log.seek(0)
+    rows, end = {}, 0
+    for line in log.readlines():
+        if not line.endswith("}\\n") or "\\0" in line: break
+        rows.update(json.loads(line))
+        end += len(line)
+    log.truncate(end)
+    os.fsync(log.fileno())
+    def commit(changes, verb=""):
+        print(json.dumps(changes), file=log, flush=True)
+        if verb not in sys.argv or len(changes) <= 100: os.fsync(log.fileno())
+        rows.update(changes)
+    def delete(verb, prefix=""):
+        commit({key: None for key in rows if key.startswith(prefix)}, verb)
+    return {"put": lambda key, value: commit({key: value}), "get": rows.get, "close": log.close, "clear": lambda: delete("clear"),
+            "delete_prefix": lambda prefix: delete("deletePrefix", prefix), "contract": {"keys": ["plain"]}}
+serve(make, folder=True)
+"""
+
+    def test_the_first_crash_images_show_a_wide_delete_that_is_not_synced(self) -> None:
+        self.write("store.py", self.STORE)
+        flags = "--faults power-loss --seed 4 --runs 1"
+        for verb in "clear", "deletePrefix":
+            with self.subTest(verb):
+                self.assertIn(verb, self.told(self.campaign(f"{sys.executable} -S store.py {verb}", flags, 1)))
+        self.assertEqual(self.campaign(f"{sys.executable} -S store.py", "--faults power-loss --seed 4 --runs 2", 0)["violations"], [])
+
+
 class SlowDisk(DiskTest):
     # With `behind`, a put waits for its write for only 2 ms.
     STORE = LOG.replace("os.write(file, line) < len(line)", "write(file, line) < len(line)").replace("def make(env):", """

@@ -14,6 +14,7 @@
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/life_draws.h"
 #include "harness/workload/table/plain_calls.h"
+#include "harness/workload/table/tour_draws.h"
 
 namespace causalcheck {
 namespace {
@@ -114,6 +115,23 @@ std::vector<bool> places_to_end(const CallScript& script) {
   places.resize(writes_end);
   return places;
 }
+
+// The few random scripts of a short campaign may never let a rare verb change anything, or many
+// keys.
+std::vector<Aim> tours_of(const ApiMenu& menu, const Variety& variety) {
+  using enum Aim::Goal;
+  std::vector<Aim> tours;
+  const auto writes = [](const Invocation& method) { return row_of(method.verb).writes; };
+  if (std::ranges::count_if(menu.methods, writes) > 2) {
+    tours.push_back({kMap});
+    if (menu_has(menu, ApiVerb::kIncrement)) tours.push_back({kCounters});
+  }
+  const std::size_t range_deletes = variety.keys ? range_deletes_of(menu).size() : 0;
+  for (std::uint32_t i = 0; i < range_deletes; ++i) tours.push_back({kRangeDelete, {}, i});
+  return tours;
+}
+
+bool is_put(const ScriptEntry& entry) { return entry.invocation.verb == ApiVerb::kPut; }
 
 struct FlawedCase {
   ImageFlaw flaw = ImageFlaw::kNone;
@@ -225,11 +243,13 @@ bool FolderPlanner::draw_image_script(const Plan& plan, std::uint32_t length, Sh
   constexpr int kScriptsTried = 8;
   for (int i = 0; i < kScriptsTried; ++i) {
     Plan calm{.seed = draws.below(UINT32_MAX), .clients = 1};
-    if (round_.tour) calm.seed = aimed_seed({.goal = *round_.tour}, calm.seed);
+    if (round_.tour) calm.seed = aimed_seed(*round_.tour, calm.seed);
     calm.options = plan.options;
     draw_api_script(options_, *menu_, calm);
     if (table_.causes != nullptr) table_.causes->avoid(calm);
     script_ = image_script_of(calm.script, *menu_, length, draws);
+    if (round_.tour && round_.tour->goal == Aim::Goal::kRangeDelete)
+      script_.aging_calls = end_of_last(script_.calls, is_put);
     const bool is_whole = !script_.calls.empty() && !script_.reads.empty();
     if (is_whole && !kinds_of_round().empty() && calm.options == plan.options) return true;
   }
@@ -273,15 +293,11 @@ bool FolderPlanner::begin_round(Plan& plan) {
   return true;
 }
 
-// The few random scripts of a short campaign may never let a rare verb change anything.
 bool FolderPlanner::begin_tour(Plan& plan) {
-  const auto writes = [](const Invocation& method) { return row_of(method.verb).writes; };
-  const bool has_rare_writes = !is_plain() && std::ranges::count_if(menu_->methods, writes) > 2;
-  if (!has_rare_writes || (kinds_ & kCuts).empty()) return false;
-  if (!menu_has(*menu_, ApiVerb::kIncrement)) std::erase(tours_left_, Aim::Goal::kCounters);
-  if (tours_left_.empty()) return false;
-  round_.tour = tours_left_.back();
-  tours_left_.pop_back();
+  if (is_plain() || (kinds_ & kCuts).empty()) return false;
+  const std::vector<Aim> tours = tours_of(*menu_, options_.variety.value_or(Variety{}));
+  if (tours_begun_ >= tours.size()) return false;
+  round_.tour = tours[tours_begun_++];
   return begin_round(plan);
 }
 

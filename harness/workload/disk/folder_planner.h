@@ -79,7 +79,7 @@ class FolderPlanner {
   struct Round {
     std::uint64_t number = 0;
     /// A tour calls each method of a family, and opens the images between the calls.
-    std::optional<Aim::Goal> tour{};
+    std::optional<Aim> tour{};
 
     /// Only that one may have an old store, and runs that go on from its images.
     [[nodiscard]] bool is_first() const { return number == 0 && !tour; }
@@ -110,7 +110,7 @@ class FolderPlanner {
   const ApiMenu* menu_ = nullptr;  // of this seed
   ImageScript script_{};
   Round round_{};
-  std::vector<Aim::Goal> tours_left_{Aim::Goal::kCounters, Aim::Goal::kMap};
+  std::size_t tours_begun_ = 0;
   /// Until then this seed has more rounds. The time since then was that of other seeds.
   std::chrono::steady_clock::time_point rounds_end_ = std::chrono::steady_clock::now();
   Time time_left_{};  // by a seed whose rounds ended with a failure

@@ -15,26 +15,30 @@ constexpr std::array kGoalNames{"map",        "counters",     "namespaces", "que
                                 "operations", "faults",       "one-fault",  "options", "races",
                                 "chains",     "transactions", "cascade"};
 static_assert(kGoalNames.size() == static_cast<std::size_t>(Aim::Goal::kCascade) + 1);
-// The goals are followed by the faults. This is the last number whose seeds are all below 2^53.
-constexpr std::uint64_t kNumberOfSmallPrograms = 70;
-constexpr std::uint64_t kNumberOfNoFaults = 69;
+// Those goals are followed by the faults. The later goals count down from the last number whose
+// seeds are all below 2^53.
+constexpr std::uint64_t kLastNumber = 70;
+constexpr std::array kLaterGoalNames{"small-programs", "no-faults", "range-delete"};
+static_assert(kGoalNames.size() + kLaterGoalNames.size() ==
+              static_cast<std::size_t>(Aim::Goal::kRangeDelete) + 1);
+
+std::uint64_t number_of(const Aim& aim) {
+  if (aim.goal == Aim::Goal::kOneFault)
+    return kGoalNames.size() + static_cast<std::uint64_t>(aim.fault);
+  const auto goal = static_cast<std::uint64_t>(aim.goal);
+  return goal < kGoalNames.size() ? goal : kLastNumber - (goal - kGoalNames.size());
+}
 
 }  // namespace
 
 std::string Aim::name() const {
   if (goal == Goal::kOneFault) return std::string(to_string(fault));
-  if (goal == Goal::kSmallProgram) return "small-programs";
-  if (goal == Goal::kNoFaults) return "no-faults";
-  return kGoalNames[static_cast<std::size_t>(goal)];
+  const auto place = static_cast<std::size_t>(goal);
+  return place < kGoalNames.size() ? kGoalNames[place] : kLaterGoalNames[place - kGoalNames.size()];
 }
 
 std::uint64_t aimed_seed(const Aim& aim, std::uint64_t base) {
-  const std::uint64_t number =
-      aim.goal == Aim::Goal::kOneFault ? kGoalNames.size() + static_cast<std::uint64_t>(aim.fault)
-      : aim.goal == Aim::Goal::kSmallProgram ? kNumberOfSmallPrograms
-      : aim.goal == Aim::Goal::kNoFaults     ? kNumberOfNoFaults
-                                             : static_cast<std::uint64_t>(aim.goal);
-  const std::uint64_t block = number * kAttemptsOfAnAim + aim.attempt % kAttemptsOfAnAim;
+  const std::uint64_t block = number_of(aim) * kAttemptsOfAnAim + aim.attempt % kAttemptsOfAnAim;
   return kFirstAimedSeed + block * kBasesOfAnAim + base % kBasesOfAnAim;
 }
 
@@ -50,8 +54,8 @@ std::optional<Aim> aim_of(std::uint64_t seed) {
   const std::uint64_t number = block / kAttemptsOfAnAim;
   const auto attempt = static_cast<std::uint32_t>(block % kAttemptsOfAnAim);
   if (number < kGoalNames.size()) return Aim{static_cast<Aim::Goal>(number), {}, attempt};
-  if (number == kNumberOfSmallPrograms) return Aim{Aim::Goal::kSmallProgram, {}, attempt};
-  if (number == kNumberOfNoFaults) return Aim{Aim::Goal::kNoFaults, {}, attempt};
+  if (number <= kLastNumber && kLastNumber - number < kLaterGoalNames.size())
+    return Aim{static_cast<Aim::Goal>(kGoalNames.size() + kLastNumber - number), {}, attempt};
   if (number >= kGoalNames.size() + kFaultKindCount) return std::nullopt;
   return Aim{Aim::Goal::kOneFault, static_cast<FaultKind>(number - kGoalNames.size()), attempt};
 }

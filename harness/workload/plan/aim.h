@@ -34,6 +34,7 @@ struct Aim {
     kCascade,
     kSmallProgram,  // of a simulated table; a campaign makes many
     kNoFaults,      // the same of a store in a folder, whose other runs are slow
+    kRangeDelete,   // of many keys; `attempt` chooses the method
   };
   Goal goal = Goal::kMap;
   FaultKind fault = FaultKind::kDelay;  // of kOneFault

@@ -42,6 +42,7 @@ constexpr std::size_t kKeysUnderFaultsMax = 600;
 constexpr std::size_t kQueueCallsMax = 1000;
 constexpr std::size_t kAimedCalls = 40;
 constexpr std::uint32_t kAimedKeys = 8;
+constexpr std::size_t kKeysOfARangeDelete = 160;
 constexpr std::size_t kWatchedCallsMin = 12;
 constexpr std::size_t kWatchedCallsMax = 60;
 
@@ -213,6 +214,11 @@ class ApiScriptMaker {
     layout_.length =
         aim.is_at_faults() ? 4 + 2 * faults_.inject_each_kind(is_map ? 2 : 1) : kAimedCalls;
     if (aim.goal == kNoFaults) return;
+    if (aim.goal == kRangeDelete) {
+      if (!is_map) return;
+      choose_many_keys(kKeysOfARangeDelete);
+      return TourDraws(draws_, arguments_, menu_, plan_.script).add_range_delete(aim.attempt);
+    }
     if (aim.goal == kChains) {
       if (can(KindOfRun::kChains)) make_chain_run();
       return;

@@ -210,13 +210,17 @@ Datum ArgumentDraws::bound() {
   return draws_.one_in(2) || shorter.empty() ? Datum(near.text() + '0') : Datum(shorter);
 }
 
+Datum shared_prefix(const Datum& one, const Datum& other) {
+  const std::string& text = one.text();
+  const auto shared = std::ranges::mismatch(text, other.text()).in1 - text.begin();
+  return std::string(utf8_start(text, static_cast<std::size_t>(shared)));
+}
+
 Datum ArgumentDraws::prefix() {
   if (window_.count > 0) {
     // What a few neighbours share. That of a whole window would often be that of all keys.
-    const std::string& own = keys_[window_.first].text();
     const std::size_t other = window_.first + draws_.below(std::min<std::size_t>(window_.count, 4));
-    const auto shared = std::ranges::mismatch(own, keys_[other].text()).in1 - own.begin();
-    return std::string(utf8_start(own, static_cast<std::size_t>(shared)));
+    return shared_prefix(keys_[window_.first], keys_[other]);
   }
   std::string text = draws_.pick(keys_).text();
   while (!text.empty() && !draws_.one_in(3)) text = shorter_text(text);

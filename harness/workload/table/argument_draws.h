@@ -23,6 +23,9 @@ struct KeyWindow {
   std::size_t count = 0;
 };
 
+/// The longest text with which both keys begin.
+[[nodiscard]] Datum shared_prefix(const Datum& one, const Datum& other);
+
 /// The keys and values of one run of the whole API, and the arguments made of them.
 class ArgumentDraws {
  public:

@@ -3,15 +3,14 @@
 #include <cstdint>
 #include <vector>
 
+#include "harness/workload/table/tour_draws.h"
+
 namespace causalcheck {
 namespace {
 
 // The next write would sync what a delete of many keys has left unsynced.
 bool cut_after_range_delete(const ScriptDraws& with) {
-  std::vector<Invocation> deletes = with.menu.methods;
-  std::erase_if(deletes, [&](const Invocation& one) {
-    return row_of(one.verb).group != ApiGroup::kRangeDelete || !with.arguments.suit(one.verb);
-  });
+  const std::vector<Invocation> deletes = range_deletes_of(with.menu);
   if (deletes.empty() || with.draws.one_in(2)) return false;
   with.calls.add_drawn_call(with.draws.pick(deletes), "A");
   with.faults.add_last_cut();

@@ -15,6 +15,16 @@ constexpr int kTourCounter = 9;
 
 }  // namespace
 
+std::vector<Invocation> range_deletes_of(const ApiMenu& menu) {
+  std::vector<Invocation> deletes = menu.methods;
+  std::erase_if(deletes, [&menu](const Invocation& one) {
+    const ApiVerbRow& row = row_of(one.verb);
+    return row.group != ApiGroup::kRangeDelete ||
+           (row.takes(ApiArgument::kPrefix) && menu.contract.has_number_keys);
+  });
+  return deletes;
+}
+
 bool TourDraws::can_call(ApiVerb verb) const {
   if (row_of(verb).takes(ApiArgument::kPrefix)) return !menu_.contract.has_number_keys;
   if (verb == ApiVerb::kPutIf) return !menu_.contract.stores_null;
@@ -248,6 +258,20 @@ void TourDraws::add_watches() {
     add({ApiVerb::kCatchUp}, {key}, last_handle());
     add({ApiVerb::kClose}, {}, last_handle());
   }
+}
+
+void TourDraws::add_range_delete(std::size_t which) {
+  const std::vector<Invocation> deletes = range_deletes_of(menu_);
+  if (which >= deletes.size()) return;
+  const std::vector<Datum>& keys = arguments_.keys();
+  for (const Datum& key : keys) add_if_offered(ApiVerb::kPut, {key, arguments_.value()});
+  add_if_offered(ApiVerb::kSync, {});
+  const Invocation& method = deletes[which];
+  const auto [first, last] = std::minmax_element(keys.begin(), keys.end());
+  const bool takes_prefix = row_of(method.verb).takes(ApiArgument::kPrefix);
+  add(method, arguments_on(method.verb, takes_prefix ? shared_prefix(*first, *last) : *first, {}));
+  add_if_offered(ApiVerb::kSync, {});
+  add_if_offered(ApiVerb::kGet, {*first});
 }
 
 void TourDraws::add_queue() {

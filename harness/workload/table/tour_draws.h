@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <vector>
 
@@ -9,6 +10,9 @@
 
 namespace causalcheck {
 
+/// The methods of `menu` that delete a whole range of its keys.
+[[nodiscard]] std::vector<Invocation> range_deletes_of(const ApiMenu& menu);
+
 /// Writes a tour: a script in which one client calls every method of a family. The calls around
 /// each one make its result or effect decidable, which random scripts achieve only by chance.
 class TourDraws {
@@ -17,7 +21,7 @@ class TourDraws {
   TourDraws(ShapeDraws& draws, ArgumentDraws& arguments, const ApiMenu& menu, CallScript& script)
       : draws_(draws), arguments_(arguments), menu_(menu), script_(script) {}
 
-  // These eight need put and get.
+  // These nine need put and get.
 
   /// Calls each method on a key without a value and on one with a value, and reads the key back.
   void add_map();
@@ -26,6 +30,8 @@ class TourDraws {
   void add_counters();
   void add_namespaces();
   void add_watches();
+  /// Writes all keys, and deletes them in one call of that one of `range_deletes_of`.
+  void add_range_delete(std::size_t which);
   /// Calls each verb of a transaction or snapshot, and commits nothing.
   void add_handle(const Invocation& opener);
   /// Rolls a transaction back and commits one, or moves a cursor among three `keys`.
