@@ -12,6 +12,7 @@
 #include <thread>
 #include <utility>
 
+#include "checker/explain.h"
 #include "harness/campaign/artifacts.h"
 #include "harness/campaign/campaign_job.h"
 #include "harness/campaign/evidence_planner.h"
@@ -427,6 +428,10 @@ void Campaign::count(Job& job, const Worker& worker, RunResult& result) {
 void Campaign::note_violation(Job& job, Worker& worker, std::uint64_t index, const Report& report) {
   const Violation* broken = first_broken(report);
   if (broken == nullptr) return;
+  // A long sequence of faults may show a wrong result and lose a node too. Its runs are too slow to
+  // shrink any other failure than the one that is printed.
+  if (options_.plan.long_faults.in_sequence && broken->reason == Reason::kStoreFailed)
+    broken = by_cause(report).front();
   const std::uint64_t seed = job.seed;
   for (const Guarantee id : all_guarantees()) {
     const std::optional<Violation>& one = report[id].violation;

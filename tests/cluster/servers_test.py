@@ -34,6 +34,15 @@ class OneNode(ServerTest):
         self.assertNotIn("session token", self.read(f"{artifact}/report.txt"))
         self.assertIn("n1 runs as user", self.read(f"{artifact}/shrunk/servers/n1.log"))
 
+    def test_a_run_with_a_wrong_result_and_a_lost_node_is_filed_as_it_is_printed(self) -> None:
+        flags = f"--env VERSION=forgets --env TOY=locks-after-a-miss --faults crash --vary none --runs 20 {FIND_ONLY}"
+        results = (self.result(f"fuzz {self.table()} {flags} --seed {seed}", 1) for seed in range(1, 400, 20))
+        result = next(one for one in results
+                      if {name for name, tally in one["guarantees"].items() if tally["verdict"] == "breaks"} == {"availability", "model"})
+        (found,) = result["violations"]
+        self.assertEqual(found["guarantee"], "model")
+        self.assertIn(f"fingerprint {found['fingerprint']}", found["counterexample"])
+
 
 class Faults(ServerTest):
     def test_only_a_shutdown_runs_the_code_of_a_shutdown(self) -> None:

@@ -18,7 +18,7 @@ import time
 name, ip, port, data, *peers = sys.argv[1:]
 bug, path = os.environ.get("TOY"), data + "/log"
 after_restart, started = bug if os.path.exists(path) else None, time.monotonic()
-if after_restart == "stale-lock":
+if after_restart == "stale-lock" or os.path.exists(data + "/missed"):
     sys.exit("the folder is locked")
 if after_restart == "never-listens":
     threading.Event().wait()
@@ -31,6 +31,7 @@ lock, writes = threading.Lock(), itertools.count()
 written_at: dict[str, float] = {}
 if bug == "empties-log":
     log.truncate(0)
+stored = set(values)
 if os.environ.get("VERSION") == "forgets":
     values.clear()
 
@@ -76,6 +77,8 @@ class Handler(socketserver.StreamRequestHandler):
             with open(os.environ["ACCESS_LOG"], "a") as access:
                 print(key, file=access)
         with lock:
+            if bug == "locks-after-a-miss" and not value and key in stored - set(values):
+                open(data + "/missed", "w").close()
             if value and bug == "replies-when-slow":
                 threading.Timer(0.015, self.reply_early).start()
             if value and bug == "trusts-clock":
