@@ -37,7 +37,8 @@ TEST(LostWriteGuesses, PutDuringAnEarlierPartitionOfTheLeader) {
   EXPECT_EQ(one.faults, std::vector<std::string>{"partition"});
   ASSERT_EQ(calls.size(), 2U);
   EXPECT_EQ(calls[0].due_ms, 2U);
-  EXPECT_EQ(calls[1].due_ms, 1000U);
+  EXPECT_EQ(calls[1].due_fault, 1U);  // after the only one
+  EXPECT_GT(calls[1].due_ms, 0U);
   EXPECT_TRUE(calls[1].reconnects);
 }
 
@@ -60,13 +61,30 @@ TEST(StaleReadGuess, ReadsOnNewConnectionsAfterEachPutOfItsFault) {
                     .is_involved = true,
                     .due_fault = 1});
 
-  const auto [one, calls] = with_fewer_long_faults(plan, script).at(0);
+  const std::vector<PlanAndScript> guesses = with_fewer_long_faults(plan, script);
+  // The failure names no put, so the last one before it may be the lost write.
+  ASSERT_EQ(guesses.at(0).script.size(), 2U);
+  EXPECT_EQ(guesses[0].script[0].invocation.arguments, Datum::of_list({"b", "v9"}));
+  const auto& [one, calls] = guesses.at(1);
   EXPECT_EQ(one.faults, std::vector<std::string>{"partition"});
   ASSERT_EQ(calls.size(), 13U);
   EXPECT_EQ(calls[0].due_ms, 0U);
   EXPECT_EQ(calls[5].due_ms, 400U);
   EXPECT_EQ(calls[5].invocation.arguments, Datum::of_list({"a", "v2"}));
   EXPECT_TRUE(calls[8].reconnects && calls[8].client == "D");
+}
+
+TEST(SingleLongFaults, OfEachKindComeBeforeMostOfARollingRestart) {
+  std::vector<LongFault> faults(13, {.kind = "shutdown", .in_sequence = true});
+  faults.front().kind = "pause";
+  Plan plan;
+  set_long_faults(faults, plan);
+  const ScriptEntry get{.verb = Verb::kInvoke,
+                        .invocation = {ApiVerb::kGet, {}, Datum::of_list({"a"})}};
+
+  const std::vector<PlanAndScript> guesses = with_fewer_long_faults(plan, {get});
+  EXPECT_EQ(guesses.at(1).plan.faults, std::vector<std::string>{"shutdown"});
+  EXPECT_EQ(guesses.at(2).plan.faults, std::vector<std::string>{"pause"});
 }
 
 TEST(RacingGuesses, IncludeTheRaceOnTheMisreadKeyAlone) {

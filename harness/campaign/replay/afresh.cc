@@ -17,6 +17,7 @@
 #include "harness/store/owns_cluster.h"
 #include "harness/store/server_logs.h"
 #include "harness/store/speaks_exec.h"
+#include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/plan_file.h"
 
 namespace causalcheck {
@@ -24,7 +25,8 @@ namespace {
 
 // A slow server is not asked ten times.
 constexpr std::chrono::seconds kReplayTime{5};
-// A failure that is known to be rare gets so many times as long to come back once.
+// A failure that is known to be rare, or needs a failover, gets so many times as long to come back
+// once.
 constexpr int kRareReplayTimes = 4;
 
 // A run fails if it shows one of `classes`: on threads, chance decides among those of one cause.
@@ -60,7 +62,7 @@ Attempt<FreshReplays> replay_on_new_backend(const CampaignOptions& options, cons
   };
   while (replays.tries < tries() && !fresh.runner().abandoned()) {
     if (options.stopped()) break;
-    const bool is_rare = plan.tries > 0 && replays.fails == 0;
+    const bool is_rare = (plan.tries > 0 || has_long_fault(plan)) && replays.fails == 0;
     // A failure is replayed as recorded, and at most twice when it is shrunk.
     const auto limit = std::min<std::chrono::nanoseconds>(
         (is_rare ? kRareReplayTimes : 1) * kReplayTime, options.confirm_time / 4);

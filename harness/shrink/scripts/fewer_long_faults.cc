@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -75,6 +76,16 @@ FaultNumbers by_suspicion(std::uint32_t count, const CallScript& script) {
   return order;
 }
 
+/// Two faults of each kind and target come before any third. A rolling restart has a dozen alike,
+/// and trying each alone would take all the time.
+FaultNumbers with_repeats_last(const std::vector<LongFault>& faults, FaultNumbers order) {
+  std::map<std::pair<std::string, LongFault::Target>, std::uint32_t> seen;
+  std::vector<std::uint32_t> round(faults.size());
+  for (const std::uint32_t i : order) round[i] = seen[{faults[i].kind, faults[i].target}]++ / 2;
+  std::ranges::stable_sort(order, {}, [&round](std::uint32_t i) { return round[i]; });
+  return order;
+}
+
 /// Of a table, and on no handle.
 bool is_plain_call(const ScriptEntry& entry, ApiVerb verb) {
   return entry.is(Verb::kInvoke) && entry.invocation.verb == verb &&
@@ -104,21 +115,33 @@ CallScript with_final_read(ScriptEntry put, const CallScript& script) {
 PlanAndScript without_settling(PlanAndScript guess) {
   ScriptEntry read = guess.script.back();
   read.reconnects = true;
-  read.due_ms = time_after(*guess.plan.long_fault);
+  // At a fixed time it would meet a node that restarts slowly.
+  read.due_ms = read.due_fault = 1;
   guess.script = as_they_stand({guess.script.front(), read});
   return guess;
 }
 
-/// The newest put of the failure and the final read of its key, with one fault at a time. Most
+/// The newest put of the failure, or else the last one before it.
+CallScript::const_reverse_iterator suspected_put(const CallScript& script) {
+  const auto is_put = [](const ScriptEntry& entry) {
+    return entry.is(Verb::kPut) ||
+           (entry.is(Verb::kInvoke) && entry.invocation.verb == ApiVerb::kPut);
+  };
+  const auto failure =
+      std::find_if(script.rbegin(), script.rend(), std::mem_fn(&ScriptEntry::is_involved));
+  const auto own = std::find_if(failure, script.rend(), [&](const ScriptEntry& entry) {
+    return entry.is_involved && is_put(entry);
+  });
+  return own != script.rend() ? own : std::find_if(failure, script.rend(), is_put);
+}
+
+/// That put and the final read of its key, with one fault at a time. Most
 /// failures of clusters are a lost write, and their runs are too slow to delete down to it.
 std::vector<PlanAndScript> lost_write_guesses(const Plan& plan, const CallScript& script,
                                               FaultNumbers suspects) {
   constexpr std::size_t kSuspectsMax = 4;
   constexpr std::uint32_t kJustAfterStrikeMs = 2;
-  const auto put = std::find_if(script.rbegin(), script.rend(), [](const ScriptEntry& entry) {
-    return entry.is_involved && (entry.is(Verb::kPut) || (entry.is(Verb::kInvoke) &&
-                                                          entry.invocation.verb == ApiVerb::kPut));
-  });
+  const auto put = suspected_put(script);
   if (put == script.rend()) return {};
   const CallScript plain = with_final_read(*put, script);
   if (plain.size() >= script.size()) return {};
@@ -194,7 +217,8 @@ std::optional<PlanAndScript> stale_read_guess(const Plan& plan, const CallScript
 
 std::vector<PlanAndScript> with_fewer_long_faults(const Plan& plan, const CallScript& script) {
   if (!plan.long_fault || !plan.long_fault->in_sequence) return {};
-  const auto count = static_cast<std::uint32_t>(long_faults_of(plan).size());
+  const std::vector<LongFault> faults = long_faults_of(plan);
+  const auto count = static_cast<std::uint32_t>(faults.size());
   const FaultNumbers order = by_suspicion(count, script);
   std::vector<FaultNumbers> parts;
   const auto add = [&](FaultNumbers part) {
@@ -202,7 +226,7 @@ std::vector<PlanAndScript> with_fewer_long_faults(const Plan& plan, const CallSc
       parts.push_back(std::move(part));
   };
   if (count == 1) add({});
-  for (const std::uint32_t fault : order) add({fault});
+  for (const std::uint32_t fault : with_repeats_last(faults, order)) add({fault});
   for (const std::uint32_t fault : order) {
     if (fault > 0) add({fault - 1, fault});
   }
