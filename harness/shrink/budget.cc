@@ -24,12 +24,13 @@ void ShrinkBudget::note_gain() {
 
 double ShrinkBudget::share_of(std::chrono::nanoseconds time, std::uint64_t runs) const {
   using Seconds = std::chrono::duration<double>;
-  constexpr Seconds kOvertimeMax{30};
   const Seconds allowed = options_.time;
+  // A cluster has a minute, and one of its runs may take a third of that.
+  const Seconds overtime(allowed < std::chrono::minutes(1) ? 30 : 120);
   const double by_clock = allowed > Seconds::zero() ? time / allowed : 1;
   if (options_.candidates_least == 0) return by_clock;
   const double by_work = static_cast<double>(runs) / options_.candidates_least;
-  return std::max(std::min(by_clock, by_work), time / (allowed + kOvertimeMax));
+  return std::max(std::min(by_clock, by_work), time / (allowed + overtime));
 }
 
 }  // namespace causalcheck

@@ -48,8 +48,8 @@ struct ShrinkOptions {
   ShrinkMatch match = ShrinkMatch::kFirstBroken;
   /// Armed for each run, when there is one.
   Watch* watch = nullptr;
-  /// So many runs are made even after `time`, for up to 30 seconds more, so that failures
-  /// shrink on slow stores and busy machines too.
+  /// So many runs are made even after `time`, so that failures shrink on slow stores and busy
+  /// machines too: for up to 30 seconds more, or two minutes after a `time` of a minute or more.
   std::uint32_t candidates_least = 0;
   /// A plan with at most this many events is shrunk no further. Scripts ignore it.
   std::optional<std::uint64_t> events_enough{};

@@ -39,6 +39,13 @@ TEST(ShrinkBudget, EndsAtItsCapAlthoughItGains) {
   EXPECT_TRUE(budget.is_spent());
 }
 
+TEST(ShrinkBudget, GivesAClusterThreeMinutesForItsFirstCandidates) {
+  const ShrinkOptions options{.time = std::chrono::minutes(1), .candidates_least = 8};
+  EXPECT_LT(ShrinkBudget(options).share_of(std::chrono::seconds(179), 7), 1);
+  EXPECT_GT(ShrinkBudget(options).share_of(std::chrono::seconds(181), 7), 1);
+  EXPECT_GT(ShrinkBudget(options).share_of(std::chrono::seconds(61), 9), 1);
+}
+
 TEST(ShrinkBudget, GivesASlowStoreHalfAMinuteMore) {
   const ShrinkOptions options = patience_without_time();
   EXPECT_LT(ShrinkBudget(options).share_of(std::chrono::seconds(29), 1), 1);
