@@ -37,6 +37,7 @@
 #include "harness/shrink/causes/needed_faults.h"
 #include "harness/shrink/replay/classes.h"
 #include "harness/shrink/replay/delays.h"
+#include "harness/shrink/scripts/fewer_long_faults.h"
 #include "harness/shrink/scripts/script_shrinker.h"
 #include "harness/shrink/shrink.h"
 #include "harness/store/backend_powers.h"
@@ -187,6 +188,8 @@ class ShrinkSearch {
     if (shrunk) add_output(*shrunk);
     runner_.reset();
     if (!saved) return saved.error();
+    if (!shrunk && has_fault_sequence(found_.plan))
+      return Refusal::because("no smaller run failed in time (--shrink-time gives it longer)");
     if (!shrunk) return Refusal::because("it did not fail in the same way again");
     return *std::move(shrunk);
   }

@@ -34,6 +34,11 @@ class OneNode(ServerTest):
         self.assertNotIn("session token", self.read(f"{artifact}/report.txt"))
         self.assertIn("n1 runs as user", self.read(f"{artifact}/shrunk/servers/n1.log"))
 
+    def test_the_whole_run_is_not_repeated_once_the_time_for_shrinking_is_used(self) -> None:
+        flags = "--env VERSION=forgets --faults crash --seed 1 --vary none --runs 20 --shrink-time 1ms --confirm-time 0"
+        said = self.sh(f"causalcheck fuzz {self.table()} {flags}", 1)
+        self.assertRegex(said, r"was not shrunk: no smaller run failed in time|shrunk from \d+ calls to [23] ")  # one guess may have begun
+
     def test_a_run_with_a_wrong_result_and_a_lost_node_is_filed_as_it_is_printed(self) -> None:
         flags = f"--env VERSION=forgets --env TOY=locks-after-a-miss --faults crash --vary none --runs 20 {FIND_ONLY}"
         results = (self.result(f"fuzz {self.table()} {flags} --seed {seed}", 1) for seed in range(1, 400, 20))

@@ -216,7 +216,7 @@ std::optional<PlanAndScript> stale_read_guess(const Plan& plan, const CallScript
 }  // namespace
 
 std::vector<PlanAndScript> with_fewer_long_faults(const Plan& plan, const CallScript& script) {
-  if (!plan.long_fault || !plan.long_fault->in_sequence) return {};
+  if (!has_fault_sequence(plan)) return {};
   const std::vector<LongFault> faults = long_faults_of(plan);
   const auto count = static_cast<std::uint32_t>(faults.size());
   const FaultNumbers order = by_suspicion(count, script);

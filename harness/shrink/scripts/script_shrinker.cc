@@ -65,7 +65,10 @@ class ScriptShrinker {
     first_of(only_smaller(interrupted_write_guesses(script(), failed.interrupting_cuts)));
     drop_options();
     if (!trials_.has_failed()) guess_with_delays();
-    if (!trials_.has_failed() && trials_.is_spent() && trials_.attempt_anyway(whole)) return false;
+    // A whole sequence of long faults takes minutes to repeat, and the result would be no smaller.
+    if (!trials_.has_failed() && trials_.is_spent() &&
+        (has_fault_sequence(trials_.base()) || trials_.attempt_anyway(whole)))
+      return false;
     if (!trials_.has_failed() && !trials_.attempt(whole, kRoundsOfTheWhole)) {
       if (try_as_burst(racing_guesses(whole))) return run_on_burst();
       if (!failed.may_be_rare) return false;
