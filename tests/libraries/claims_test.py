@@ -101,9 +101,11 @@ class Claims(ProgramTest):
             said = self.sh(f"python3 -c 'import causalcheck.simulation; causalcheck.{call}'", 1)
             self.assertIn(f"did you mean '{meant}'?", said)
 
-    def test_python_refuses_a_verb_in_camel_case(self) -> None:
-        self.write("table.py", "from causalcheck.api import serve\nserve(lambda env: {'put': print, 'get': print, 'putMany': print})")
-        self.assertIn("rename putMany to put_many", self.sh("causalcheck fuzz 'exec:python3 table.py' --runs 1", 4))
+    def test_python_calls_a_verb_that_is_spelt_as_in_the_manual(self) -> None:
+        self.write("table.py", "import sys\nfrom causalcheck.api import serve\ndef make(env):\n    rows = {}\n"
+                   "    return {'put': rows.__setitem__, 'get': rows.get, 'putMany': eval(sys.argv[1])}\nserve(make)")
+        self.sh("causalcheck fuzz 'exec:python3 table.py rows.update' --seed 1 --runs 40")
+        self.assertIn("putMany", self.sh(f"causalcheck fuzz 'exec:python3 table.py len' --seed 1 --runs 40 {FIND_ONLY}", 1))
 
     def test_a_misspelt_field_of_hello_is_refused_and_a_field_of_its_own_is_not(self) -> None:
         for hello, meant in (({"claim": ["real-time"]}, "claims"), ({"claim": "real-time"}, "claims"),

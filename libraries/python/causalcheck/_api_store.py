@@ -82,11 +82,7 @@ class Clock:
 def _parts(method: str) -> tuple[str, str]:
     """"putIfAbsent.setnx" as ("put_if_absent", "setnx")."""
     verb, _, way = method.partition(".")
-    return snake_case(verb), way
-
-
-def snake_case(name: str) -> str:
-    return re.sub("[A-Z]", lambda capital: "_" + capital[0].lower(), name)
+    return re.sub("[A-Z]", lambda capital: "_" + capital[0].lower(), verb), way
 
 
 def camel_case(name: str) -> str:
@@ -94,11 +90,11 @@ def camel_case(name: str) -> str:
 
 
 def function_of(table: Any, method: str) -> Any:
-    """The function of `table` for "get" or "get.peek", or None. A bare verb is its first way."""
+    """The function of `table` for "get" or "get.peek", or None. A bare verb is its first way, and a dict may keep the camel case."""
     verb, way = _parts(method)
     if verb == "operation":
         return table.get("operations", {}).get(way, {}).get("run")
-    found = table.get(verb) if type(table) is dict else getattr(table, verb, None)
+    found = (table.get(verb) or table.get(method.partition(".")[0])) if type(table) is dict else getattr(table, verb, None)
     if type(found) is not dict:
         return None if way else found
     return found.get(way) if way else next(iter(found.values()))

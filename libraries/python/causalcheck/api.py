@@ -19,7 +19,7 @@ from ._api_keys import has_byte_keys, keys_as_bytes
 from ._api_model import OwnModel, has_map
 from ._api_node import Invariant, Node, Nodes
 from ._api_points import points
-from ._api_store import MISSING, Clock, OpenStore, Table, blocking, camel_case, connect_arguments, function_of, snake_case
+from ._api_store import MISSING, Clock, OpenStore, Table, blocking, camel_case, connect_arguments, function_of
 
 if TYPE_CHECKING:
     from ._api_network import Network
@@ -104,8 +104,6 @@ def _offer_of(table: Table) -> _Json:
         ways = {f".{way}": one for way, one in given.items()} if isinstance(given, dict) else {"": given}
         if not ways or not all(map(callable, ways.values())):
             raise TypeError(f"{name} has to be a function, or a dict of functions; declarations belong into contract")
-        if snake_case(name) not in table and not table.get("connect"):  # the tables of its clients may spell it right
-            raise TypeError(f"Python writes verbs in snake case: rename {name} to {snake_case(name)}")
         verbs += [camel_case(name) + way for way in ways]
     operations = table.get("operations", {})
     for name, operation in operations.items():
@@ -153,10 +151,10 @@ def _plain_store_of(store: OpenStore, table: Table) -> object:
 def _remove_key(store: OpenStore, table: Table, key: object) -> None:
     """Removes a key that the library has written, by whichever verb can."""
     key = keys_as_bytes(key) if store.encoder.has_byte_keys else key
-    arguments = {"delete": key, "remove": key, "take": key, "delete_many": [key], "batch": [("delete", key)]}
+    arguments = {"delete": key, "remove": key, "take": key, "deleteMany": [key], "batch": [("delete", key)]}
     if "delete" in (store.contract.get("steps") or ["delete"]):
         arguments["transact"] = [("delete", key)]
-    verb = next((verb for verb in arguments if table.get(verb)), None)
+    verb = next((verb for verb in arguments if function_of(table, verb)), None)
     if verb:
         store.awaited(function_of(table, verb)(arguments[verb]))
 
