@@ -55,7 +55,7 @@ causalcheck_add_library(
     campaign/backend_subject.cc
     campaign/backend_worker.h campaign/backend_worker_causes.cc
     campaign/campaign.cc campaign/campaign.h
-    campaign/campaign_job.h
+    campaign/campaign_job.cc campaign/campaign_job.h
     campaign/campaign_options.cc
     campaign/campaign_result.cc
     campaign/campaign_shrink.cc campaign/campaign_shrink.h

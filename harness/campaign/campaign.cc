@@ -12,7 +12,6 @@
 #include <thread>
 #include <utility>
 
-#include "checker/explain.h"
 #include "harness/campaign/artifacts.h"
 #include "harness/campaign/campaign_job.h"
 #include "harness/campaign/evidence_planner.h"
@@ -49,7 +48,6 @@ class Campaign {
   bool run_seed(Job& job, Worker& worker, std::uint64_t index);
   std::optional<Verdict> run_one(Job& job, Worker& worker, std::uint64_t index);
   void count(Job& job, const Worker& worker, RunResult& result);
-  void note_violation(Job& job, Worker& worker, std::uint64_t index, const Report& report);
   void note_error(Job& job, Worker& worker, std::uint64_t index, const RunResult& result);
   void save(Job& job, Worker& worker, std::uint64_t index, const Report& report,
             FoundViolation& found);
@@ -402,7 +400,8 @@ std::optional<Verdict> Campaign::run_one(Job& job, Worker& worker, std::uint64_t
   }
   if (result.report.verdict != Verdict::kBreaks) return result.report.verdict;
   if (options_.on_violation == OnViolation::kStop) lower_limit(index);
-  note_violation(job, worker, index, result.report);
+  if (FoundViolation* const found = job.add_violation(options_, worker, result.report))
+    save(job, worker, index, result.report, *found);
   return Verdict::kBreaks;
 }
 
@@ -423,33 +422,6 @@ void Campaign::count(Job& job, const Worker& worker, RunResult& result) {
   add(job.events, result.events);
   add(job.broke, result.report.verdict == Verdict::kBreaks ? 1 : 0);
   for (const FaultCount& fault : result.faults) add(job.faults, fault.fired);
-}
-
-void Campaign::note_violation(Job& job, Worker& worker, std::uint64_t index, const Report& report) {
-  const Violation* broken = first_broken(report);
-  if (broken == nullptr) return;
-  // A long sequence of faults may show a wrong result and lose a node too. Its runs are too slow to
-  // shrink any other failure than the one that is printed.
-  if (options_.plan.long_faults.in_sequence && broken->reason == Reason::kStoreFailed)
-    broken = by_cause(report).front();
-  const std::uint64_t seed = job.seed;
-  for (const Guarantee id : all_guarantees()) {
-    const std::optional<Violation>& one = report[id].violation;
-    if (report[id].answer != Answer::kBreaks || !one) continue;
-    job.examples[static_cast<std::size_t>(id)].add(seed, [&] { return worker.describe(*one); });
-  }
-  FoundViolation& found = job.found[fingerprint(*broken)];
-  if (++found.runs > 1) return;  // a job's seeds ascend: the first one is the lowest
-  found.guarantee = broken->guarantee;
-  found.fingerprint = fingerprint(*broken);
-  found.cause = broken->cause;
-  if (!found.cause.empty() || broken->needed_faults) found.kind = kind_fingerprint(*broken);
-  found.sentence = worker.describe(*broken).sentence;
-  if (!options_.known_file.empty()) {
-    found.to_accept = lines_to_accept(
-        report, [&](const Violation& violation) { return worker.describe(violation).sentence; });
-  }
-  save(job, worker, index, report, found);
 }
 
 void Campaign::note_error(Job& job, Worker& worker, std::uint64_t index, const RunResult& result) {

@@ -11,6 +11,8 @@
 
 namespace causalcheck {
 
+class Worker;
+
 /// What one thread of a campaign has run and found.
 struct CampaignJob {
   CampaignSummary summary{};
@@ -29,6 +31,10 @@ struct CampaignJob {
   std::atomic<std::uint64_t> events{0};
   std::atomic<std::uint64_t> broke{0};
   std::atomic<std::uint64_t> faults{0};
+
+  /// Files what the run of `seed` broke. Returns its entry in `found` if that is new, or else null.
+  [[nodiscard]] FoundViolation* add_violation(const CampaignOptions& options, Worker& worker,
+                                              const Report& report);
 
   /// As if it had made all the runs of `earlier`.
   void go_on_from(const CampaignResult& earlier) {

@@ -1,0 +1,36 @@
+#include "harness/campaign/campaign_job.h"
+
+#include "checker/explain.h"
+#include "harness/campaign/known/known_failures.h"
+#include "harness/campaign/subject.h"
+
+namespace causalcheck {
+
+FoundViolation* CampaignJob::add_violation(const CampaignOptions& options, Worker& worker,
+                                           const Report& report) {
+  const Violation* broken = first_broken(report);
+  if (broken == nullptr) return nullptr;
+  // A long sequence of faults may show a wrong result and lose a node too. Its runs are too slow to
+  // shrink any other failure than the one that is printed.
+  if (options.plan.long_faults.in_sequence && broken->reason == Reason::kStoreFailed)
+    broken = by_cause(report).front();
+  for (const Guarantee id : all_guarantees()) {
+    const std::optional<Violation>& one = report[id].violation;
+    if (report[id].answer != Answer::kBreaks || !one) continue;
+    examples[static_cast<std::size_t>(id)].add(seed, [&] { return worker.describe(*one); });
+  }
+  FoundViolation& first = found[fingerprint(*broken)];
+  if (++first.runs > 1) return nullptr;  // a job's seeds ascend: the first one is the lowest
+  first.guarantee = broken->guarantee;
+  first.fingerprint = fingerprint(*broken);
+  first.cause = broken->cause;
+  if (!first.cause.empty() || broken->needed_faults) first.kind = kind_fingerprint(*broken);
+  first.sentence = worker.describe(*broken).sentence;
+  if (!options.known_file.empty()) {
+    first.to_accept = lines_to_accept(
+        report, [&](const Violation& violation) { return worker.describe(violation).sentence; });
+  }
+  return &first;
+}
+
+}  // namespace causalcheck
