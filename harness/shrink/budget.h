@@ -17,6 +17,9 @@ namespace causalcheck {
 /// Makes `options.time` such a patience.
 void follow_gains(ShrinkOptions& options);
 
+/// The default budget of a cluster, one of whose runs may take 20 seconds.
+void allow_for_long_faults(ShrinkOptions& options);
+
 class ShrinkBudget {
  public:
   using Clock = std::chrono::steady_clock;

@@ -49,12 +49,13 @@ struct ShrinkOptions {
   /// Armed for each run, when there is one.
   Watch* watch = nullptr;
   /// So many runs are made even after `time`, so that failures shrink on slow stores and busy
-  /// machines too: for up to 30 seconds more, or two minutes after a `time` of a minute or more.
+  /// machines too, but for no longer than `overtime`.
   std::uint32_t candidates_least = 0;
   /// A plan with at most this many events is shrunk no further. Scripts ignore it.
   std::optional<std::uint64_t> events_enough{};
   /// If set, `time` and `candidates_least` start again with each gain, and this limits the whole.
   std::optional<std::chrono::nanoseconds> time_max{};
+  std::chrono::nanoseconds overtime = std::chrono::seconds(30);
 };
 
 /// The default `shrink_time` of a test, which shrinks for as long as that gains. The nanosecond

@@ -40,7 +40,8 @@ TEST(ShrinkBudget, EndsAtItsCapAlthoughItGains) {
 }
 
 TEST(ShrinkBudget, GivesAClusterThreeMinutesForItsFirstCandidates) {
-  const ShrinkOptions options{.time = std::chrono::minutes(1), .candidates_least = 8};
+  ShrinkOptions options;
+  allow_for_long_faults(options);
   EXPECT_LT(ShrinkBudget(options).share_of(std::chrono::seconds(179), 7), 1);
   EXPECT_GT(ShrinkBudget(options).share_of(std::chrono::seconds(181), 7), 1);
   EXPECT_GT(ShrinkBudget(options).share_of(std::chrono::seconds(61), 9), 1);

@@ -15,6 +15,7 @@
 #include "harness/faults/fault_powers.h"
 #include "harness/faults/file_system_choice.h"
 #include "harness/faults/long_fault_options.h"
+#include "harness/shrink/budget.h"
 #include "harness/store/offers_api.h"
 #include "harness/store/owns_cluster.h"
 #include "harness/store/owns_folder.h"
@@ -123,8 +124,7 @@ Attempt<void> use_faults(const FuzzArguments& a, Backend& backend, CampaignOptio
   }
   if (!options.plan.long_faults.in_sequence) return {};
   if (a.shrink_time.empty() && options.shrink) {
-    options.shrink->time = std::chrono::minutes(1);
-    options.shrink->candidates_least = 8;
+    allow_for_long_faults(*options.shrink);
     // In real time a small gain may be luck, and is not worth another minute.
     if (powers_of(backend).remote == nullptr) options.shrink->time_max.reset();
   }
