@@ -37,7 +37,6 @@
 #include "harness/shrink/causes/needed_faults.h"
 #include "harness/shrink/replay/classes.h"
 #include "harness/shrink/replay/delays.h"
-#include "harness/shrink/scripts/fewer_long_faults.h"
 #include "harness/shrink/scripts/script_shrinker.h"
 #include "harness/shrink/shrink.h"
 #include "harness/store/backend_powers.h"

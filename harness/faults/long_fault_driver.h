@@ -35,11 +35,6 @@ namespace causalcheck {
 /// Like FaultInjector, it is used by fibers that hold the scheduler's lock.
 class LongFaultDriver {
  public:
-  /// PlannedCall::due_ms of a call between the trigger and the moment the fault took effect, and of
-  /// a call at that moment.
-  static constexpr std::uint32_t kDueAtTrigger = 1;
-  static constexpr std::uint32_t kDueAtEffect = 2;
-
   /// Errors: why `power`, which may be null, cannot undergo `fault`.
   [[nodiscard]] static Attempt<void> check(const LongFault& fault, const FailsOver* power);
 

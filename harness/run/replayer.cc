@@ -436,7 +436,7 @@ void Replayer::keep_time(const Act& act, Runtime& runtime) {
   if (faults_ == nullptr || faults_->long_fault() == nullptr) return;
   // A fault that overtakes the first write has nothing to lose, so a later call triggers it.
   const ScriptEntry& entry = *act.entry;
-  const bool is_early = entry.due_fault == 0 && entry.due_ms == LongFaultDriver::kDueAtTrigger &&
+  const bool is_early = entry.due_fault == 0 && entry.due_ms == kDueAtTrigger &&
                         entry.start < first_write_end_ && entry.start < script_.back().start;
   ++keeping_time_;
   faults_->long_fault()->await(entry.due_fault, is_early ? 0 : entry.due_ms, entry.is_bulk,

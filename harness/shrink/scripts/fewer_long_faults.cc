@@ -20,7 +20,7 @@ using FaultNumbers = std::vector<std::uint32_t>;  // ascending
 
 /// When a call is due that follows `fault` and its recovery.
 std::uint32_t time_after(const LongFault& fault) {
-  return std::min(fault.length_ms + fault.recovery_ms + 2, kLongFaultMaxMs);
+  return std::min(fault.length_ms + fault.recovery_ms + kDueAtEffect, kLongFaultMaxMs);
 }
 
 PlanAndScript with_only(const FaultNumbers& kept, Plan plan, const CallScript& script) {
@@ -116,7 +116,8 @@ PlanAndScript without_settling(PlanAndScript guess) {
   ScriptEntry read = guess.script.back();
   read.reconnects = true;
   // At a fixed time it would meet a node that restarts slowly.
-  read.due_ms = read.due_fault = 1;
+  read.due_ms = kDueAtTrigger;
+  read.due_fault = 1;  // one past the only fault: when that is over
   guess.script = as_they_stand({guess.script.front(), read});
   return guess;
 }
@@ -140,7 +141,6 @@ CallScript::const_reverse_iterator suspected_put(const CallScript& script) {
 std::vector<PlanAndScript> lost_write_guesses(const Plan& plan, const CallScript& script,
                                               FaultNumbers suspects) {
   constexpr std::size_t kSuspectsMax = 4;
-  constexpr std::uint32_t kJustAfterStrikeMs = 2;
   const auto put = suspected_put(script);
   if (put == script.rend()) return {};
   const CallScript plain = with_final_read(*put, script);
@@ -170,7 +170,7 @@ std::vector<PlanAndScript> lost_write_guesses(const Plan& plan, const CallScript
     if (hits_all(fault)) {
       write.due_ms = write.due_fault = 0;
     } else if (isolates(fault) || fault < put->due_fault) {
-      write.due_ms = kJustAfterStrikeMs;
+      write.due_ms = kDueAtEffect;
       write.due_fault = fault;
     }
     settled.push_back(with_only({fault}, plan, calls));

@@ -11,10 +11,6 @@ struct PlanAndScript {
   CallScript script{};
 };
 
-[[nodiscard]] inline bool has_fault_sequence(const Plan& plan) {
-  return plan.long_fault && plan.long_fault->in_sequence;
-}
-
 /// Copies with a part of the sequence of long faults in `plan`, the likeliest first: one fault with
 /// one write, one fault, two neighbours, and all but one. The calls that belong to a dropped fault
 /// go too, unless they are involved in the failure. Empty if `plan` has no sequence.

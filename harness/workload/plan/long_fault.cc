@@ -268,6 +268,10 @@ bool has_long_fault(const Plan& plan) {
   return plan.long_fault && std::ranges::count(plan.faults, plan.long_fault->kind) > 0;
 }
 
+bool has_fault_sequence(const Plan& plan) {
+  return plan.long_fault && plan.long_fault->in_sequence;
+}
+
 Attempt<void> validate(const LongFault& fault) {
   constexpr FaultSet kOfNodes =
       kKills | kOnlyLongFaults | FaultSet{FaultKind::kPartition, FaultKind::kPause};

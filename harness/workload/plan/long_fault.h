@@ -35,6 +35,7 @@ void draw_long_faults(const PlanOptions& options, Plan& plan);
 
 /// Whether a run of `plan` has a long fault: the shrinker may have disarmed its kind.
 [[nodiscard]] bool has_long_fault(const Plan& plan);
+[[nodiscard]] bool has_fault_sequence(const Plan& plan);
 
 /// Errors: a kind that no node can undergo, a target that does not fit it, a time out of range.
 [[nodiscard]] Attempt<void> validate(const LongFault& fault);

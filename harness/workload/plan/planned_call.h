@@ -24,6 +24,11 @@ struct CallDelays {
   bool operator==(const CallDelays&) const = default;
 };
 
+/// PlannedCall::due_ms of a call between the trigger of a long fault and the moment it took effect,
+/// and of a call at that moment.
+inline constexpr std::uint32_t kDueAtTrigger = 1;
+inline constexpr std::uint32_t kDueAtEffect = 2;
+
 /// What belongs to one call of a recorded run on threads. With it the call asks the same node and
 /// meets the same fault in a replay, whichever other calls are left out.
 struct PlannedCall {

@@ -84,7 +84,7 @@ class ClusterCalls : ScriptDraws {
                                     : call_of(ApiVerb::kPut, {key, arguments.value()}));
       write.is_bulk = true;
       write.due_fault = is_under_fault ? fault : 0;
-      write.due_ms = is_under_fault ? 2 : 0;
+      write.due_ms = is_under_fault ? kDueAtEffect : 0;
     }
     if (menu.offer.overlaps && menu.contract.sees_latest())
       overlap(std::span(bulk).subspan(1, bulk.size() - 2));
@@ -138,7 +138,7 @@ class ClusterCalls : ScriptDraws {
       const ScriptEntry& entry = plan.script[i];
       if (entry.start != 0 && plan.script[i - 1].start != 0) continue;
       if (plan.script[i - 1].due_ms == 0) first = i;
-      if (entry.due_ms != 1 || entry.due_fault < next_fault) continue;
+      if (entry.due_ms != kDueAtTrigger || entry.due_fault < next_fault) continue;
       next_fault = entry.due_fault + 1;
       const LongFault& fault = all[entry.due_fault];
       if (fault.overlaps || (faults_of({fault.kind}) & kAbsences).empty()) continue;
@@ -156,7 +156,7 @@ class ClusterCalls : ScriptDraws {
 
 void add_calls_of_cluster(const ScriptDraws& with, const PlanOptions& options) {
   const Plan& plan = with.plan;
-  if (!plan.long_fault || !plan.long_fault->in_sequence || !menu_has(with.menu, ApiVerb::kGet) ||
+  if (!has_fault_sequence(plan) || !menu_has(with.menu, ApiVerb::kGet) ||
       !cluster_draws::is_plain_map(plan.script))
     return;
   cluster_draws::ClusterCalls calls(with, options.clients);

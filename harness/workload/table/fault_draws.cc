@@ -241,11 +241,13 @@ void FaultDraws::pace() {
     entry.due_fault = static_cast<std::uint32_t>((i - first) / share);
     const LongFault& fault = faults[entry.due_fault];
     const std::size_t place = (i - first) % share;
-    const std::size_t span = std::min(fault.length_ms + fault.recovery_ms, kLongFaultMaxMs - 2);
+    const std::size_t span =
+        std::min(fault.length_ms + fault.recovery_ms, kLongFaultMaxMs - kDueAtEffect);
     const std::size_t racing = share / 4;
-    entry.due_ms = place < racing
-                       ? 1
-                       : static_cast<std::uint32_t>(2 + span * (place - racing) / (share - racing));
+    entry.due_ms =
+        place < racing
+            ? kDueAtTrigger
+            : static_cast<std::uint32_t>(kDueAtEffect + span * (place - racing) / (share - racing));
   }
 }
 
