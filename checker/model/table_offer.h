@@ -80,6 +80,13 @@ struct ContractTerms {
     return removes_node(call) ||
            (call.verb == ApiVerb::kMaintain && ways_with_node.lists(call.way));
   }
+  /// False if the types of keys and values rule the verb out: a number has no prefix, and `putIf`
+  /// cannot tell a stored null from no value.
+  [[nodiscard]] bool allows(ApiVerb verb) const {
+    if (verb == ApiVerb::kPutIf) return !stores_null;
+    if (verb == ApiVerb::kAppend) return takes_texts();
+    return !has_number_keys || !row_of(verb).takes(ApiArgument::kPrefix);
+  }
   [[nodiscard]] bool has_own_durations() const { return !dictionary["durations"].items().empty(); }
   [[nodiscard]] bool takes_texts() const { return values <= ValueType::kJson; }
   [[nodiscard]] bool has_step(const char* op) const { return steps.is_null() || steps.lists(op); }

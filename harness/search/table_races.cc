@@ -30,14 +30,10 @@ bool can_race(ApiVerb verb, ApiVerb first_write, const ApiMenu& menu) {
   if (verb == kMaintain || verb == first_write) return true;
   if (first_write == kOperation) return is_put_get_or_delete(verb) && menu.offer.model_has_map;
   if (first_write == kEnqueue) return verb == kDequeue || verb == kLength;
-  const ContractTerms& contract = menu.contract;
   const ApiVerbRow& row = row_of(verb);
-  if (!row.is_on_map() || (row.takes(ApiArgument::kPrefix) && contract.has_number_keys))
-    return false;
+  if (!row.is_on_map() || !menu.contract.allows(verb)) return false;
   // A store may keep a counter as a number or as its digits.
-  if (first_write == kIncrement) return !row.takes_values() && verb != kAppend;
-  if (verb == kAppend) return contract.takes_texts();
-  return verb != kPutIf || !menu.contract.stores_null;
+  return first_write != kIncrement || (!row.takes_values() && verb != kAppend);
 }
 
 void add_races_of(const std::vector<Invocation>& racers, const ApiMenu& menu, std::uint32_t calls,

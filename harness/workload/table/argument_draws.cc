@@ -146,8 +146,8 @@ Datum ArgumentDraws::large_value() {
 bool ArgumentDraws::suit(ApiVerb verb) const {
   using enum ApiVerb;
   if (row_of(verb).group == ApiGroup::kUpdate) return verb == kIncrement ? counts_ : appends_;
-  if (row_of(verb).takes(ApiArgument::kPrefix)) return !contract_.has_number_keys;
-  if (!counts_) return verb != kPutIf || !contract_.stores_null;
+  if (!contract_.allows(verb)) return false;
+  if (!counts_) return true;
   // A store may keep a counter as a number or as its digits.
   if (verb == kPutIf || verb == kKeysWith) return false;
   return pools_.puts_counters || !(puts_values(verb) || verb == kBegin);

@@ -86,8 +86,7 @@ class Bursts : ScriptDraws {
       if (verb == kIncrement) return false;
       // A store may keep a counter as a number or as its digits.
       if (counts && (verb == kPutIf || verb == kKeysWith)) return false;
-      if (verb == kPutIf && menu.contract.stores_null) return false;
-      return !row_of(verb).takes(ApiArgument::kPrefix) || !menu.contract.has_number_keys;
+      return menu.contract.allows(verb);
     });
     if (counts) methods.use(first_way_of(menu, kIncrement));
     methods.weigh(keys > kFewKeysMax);

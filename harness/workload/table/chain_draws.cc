@@ -31,15 +31,14 @@ ChainDraws::ChainDraws(ShapeDraws& draws, ArgumentDraws& arguments, FaultDraws& 
 bool ChainDraws::can_read(ApiVerb verb) const {
   const ApiVerbRow& row = row_of(verb);
   if (verb == ApiVerb::kTransact) return menu_.contract.has_step("get");
-  if (row.takes(ApiArgument::kPrefix) && menu_.contract.has_number_keys) return false;
+  if (!menu_.contract.allows(verb)) return false;
   return (row.only_reads_map() || row.group == ApiGroup::kView) && verb != ApiVerb::kTimeToLive;
 }
 
 bool ChainDraws::can_write(ApiVerb verb) const {
   const ApiVerbRow& row = row_of(verb);
   if (verb == ApiVerb::kTransact) return menu_.contract.has_step("put");
-  if (row.takes(ApiArgument::kPrefix) && menu_.contract.has_number_keys) return false;
-  if (verb == ApiVerb::kPutIf) return !menu_.contract.stores_null;
+  if (!menu_.contract.allows(verb)) return false;
   return row.writes && row.is_on_map() && verb != ApiVerb::kExpire && verb != ApiVerb::kIncrement &&
          verb != ApiVerb::kAppend;
 }

@@ -71,15 +71,9 @@ class EffectProbes {
         return false;
       case ApiVerb::kTransact:
         return supports(contract.steps, "put");
-      case ApiVerb::kPutIf:
-        return !contract.stores_null;
-      case ApiVerb::kAppend:
-        return contract.takes_texts();
-      case ApiVerb::kDeletePrefix:
-        return !contract.has_number_keys;
       default:
         return row_of(verb).writes && row_of(verb).reach != ApiReach::kQueue &&
-               verb != ApiVerb::kOperation;
+               verb != ApiVerb::kOperation && contract.allows(verb);
     }
   }
 

@@ -18,17 +18,9 @@ constexpr int kTourCounter = 9;
 std::vector<Invocation> range_deletes_of(const ApiMenu& menu) {
   std::vector<Invocation> deletes = menu.methods;
   std::erase_if(deletes, [&menu](const Invocation& one) {
-    const ApiVerbRow& row = row_of(one.verb);
-    return row.group != ApiGroup::kRangeDelete ||
-           (row.takes(ApiArgument::kPrefix) && menu.contract.has_number_keys);
+    return row_of(one.verb).group != ApiGroup::kRangeDelete || !menu.contract.allows(one.verb);
   });
   return deletes;
-}
-
-bool TourDraws::can_call(ApiVerb verb) const {
-  if (row_of(verb).takes(ApiArgument::kPrefix)) return !menu_.contract.has_number_keys;
-  if (verb == ApiVerb::kPutIf) return !menu_.contract.stores_null;
-  return verb != ApiVerb::kAppend || menu_.contract.takes_texts();
 }
 
 const Invocation* TourDraws::first_way(ApiVerb verb) const {
@@ -119,7 +111,7 @@ void TourDraws::add_reads_of(const std::vector<Datum>& keys, const Datum& value)
   }
   for (const Invocation& method : menu_.methods) {
     const ApiVerbRow& row = row_of(method.verb);
-    if (!is_further_read(method) || !can_call(method.verb)) continue;
+    if (!is_further_read(method) || !menu_.contract.allows(method.verb)) continue;
     const bool takes_each = !row.writes && (row.names_keys() || row.takes(ApiArgument::kPrefix));
     for (std::size_t i = 0; i < (takes_each ? keys.size() : 1); ++i)
       visit(method, keys[i], values[i]);
@@ -164,7 +156,7 @@ void TourDraws::use_handle(const Invocation& opener, const Datum& key, const Dat
   if (opened_by == kBegin) add({kGet}, {key}, handle);
   if (opens_table(opened_by)) {
     for (const Invocation& method : methods_of_handle(opener, menu_)) {
-      if (can_call(method.verb)) add_call_of_handle(method, handle, key, held);
+      if (menu_.contract.allows(method.verb)) add_call_of_handle(method, handle, key, held);
     }
     if (opened_by == kBegin) add({kPut}, {key, arguments_.value()}, handle);
   } else if (opened_by == kCursor) {
@@ -200,7 +192,7 @@ void TourDraws::add_map() {
   using enum ApiVerb;
   std::vector<Invocation> methods = menu_.methods;
   std::erase_if(methods, [this](const Invocation& one) {
-    return !can_call(one.verb) || row_of(one.verb).reach == ApiReach::kQueue ||
+    return !menu_.contract.allows(one.verb) || row_of(one.verb).reach == ApiReach::kQueue ||
            opens_watch(one.verb) || one.verb == kIncrement || one.verb == kOperation ||
            one.verb == kWait;
   });
@@ -251,7 +243,7 @@ void TourDraws::add_namespaces() {
 
 void TourDraws::add_watches() {
   for (const Invocation& method : menu_.methods) {
-    if (!opens_watch(method.verb) || !can_call(method.verb)) continue;
+    if (!opens_watch(method.verb) || !menu_.contract.allows(method.verb)) continue;
     const Datum& key = arguments_.key();
     add(method, {key});
     add_if_offered(ApiVerb::kPut, {key, arguments_.value()});

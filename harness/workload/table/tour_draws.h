@@ -46,7 +46,6 @@ class TourDraws {
   void add_queue();
 
  private:
-  [[nodiscard]] bool can_call(ApiVerb verb) const;
   [[nodiscard]] const Invocation* first_way(ApiVerb verb) const;
   /// `held` is the value of `key`, or null.
   [[nodiscard]] std::vector<Datum> arguments_on(ApiVerb verb, const Datum& key, const Datum& held);

@@ -13,8 +13,7 @@ constexpr std::size_t kOpenWatchesMax = 3;
 std::vector<Invocation> ways_to_watch(const ApiMenu& menu) {
   std::vector<Invocation> ways;
   for (const Invocation& method : menu.methods) {
-    const bool fits = method.verb == ApiVerb::kWatch || !menu.contract.has_number_keys;
-    if (opens_watch(method.verb) && fits) ways.push_back(method);
+    if (opens_watch(method.verb) && menu.contract.allows(method.verb)) ways.push_back(method);
   }
   return ways;
 }
