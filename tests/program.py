@@ -47,7 +47,7 @@ class ProgramTest(unittest.TestCase):
         self.env = {name: value for name, value in os.environ.items() if not name.startswith(foreign)}
 
     def sh(self, command: str, code: int = 0, **env: str) -> str:
-        done = subprocess.run(["bash", "-ec", command], cwd=self.folder, env=self.env | env, text=True, timeout=1500,
+        done = subprocess.run(["bash", "-ec", command], cwd=self.folder, env=self.env | env, text=True, timeout=3600,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.assertEqual(done.returncode, code, f"{command}\n{done.stdout}")
         return done.stdout

@@ -64,6 +64,6 @@ foreach(test IN LISTS tests)
   endif()
   causalcheck_tests_need(${test} TARGETS ${needed})
   if(TEST ${test})
-    set_tests_properties(${test} PROPERTIES ENVIRONMENT "${programs}")
+    set_tests_properties(${test} PROPERTIES ENVIRONMENT "${programs}" TIMEOUT 3600)  # for CAUSALCHECK_LONG
   endif()
 endforeach()
