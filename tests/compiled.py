@@ -19,7 +19,8 @@ def built(folder: str, *, tests: bool = False) -> str:
 
     if (SOURCE / folder / "go.mod").exists():
         program = str(BUILD / folder.replace("/", "-"))
-        run("go", *(("test", "-c") if tests else ("build",)), "-o", program)
+        # Another test may be writing the same program.
+        run("flock", ".", "go", *(("test", "-c") if tests else ("build",)), "-o", program)
         return program
     messages = run("cargo", "build", "--quiet", "--offline", "--message-format=json-render-diagnostics", "--tests" if tests else "--bins")
     return next(filter(None, (json.loads(line).get("executable") for line in messages.splitlines())))
