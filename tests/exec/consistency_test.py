@@ -56,6 +56,17 @@ def make(env):
 serve(make, disposable=True, slots="sparse", lag_ms=2000)
 """
 
+# getOrPut is the method of a dict that the argument names.
+MEMO = """
+import sys
+from causalcheck.api import serve
+def make(env):
+    data = {}
+    return {"put": data.__setitem__, "get": data.get, "delete": lambda key: data.pop(key, None), "getOrPut": getattr(data, sys.argv[1]),
+            "contract": {"consistency": "eventual"}}
+serve(make, disposable=True, lag_ms=20)
+"""
+
 # With "lags", every second read of a key other than the first is stale.
 PLAIN = """
 require('%s/libraries/node').serve(() => {
@@ -197,6 +208,13 @@ class Lag(ProgramTest):
                 self.fuzz(f"idle {verb}", f"--runs 300 {FIND_ONLY}", 1, {"lag_ms": 20}, consistency="eventual")
         self.fuzz("idle clear", f"--runs 300 {FIND_ONLY}", 1, {"lag_ms": 20}, consistency="eventual", evicts=True)
         self.fuzz("idle", "--runs 60", 0, consistency="eventual")
+
+    def test_a_get_or_put_that_stores_nothing_is_found_under_eventual_consistency(self):
+        self.write("memo.py", MEMO)
+        for method, code in ("get", 1), ("setdefault", 0):
+            with self.subTest(method):
+                self.sh(f"causalcheck fuzz 'exec:python3 memo.py {method}' {FIXED} --runs 60 --topics 2 {FIND_ONLY}", code,
+                        PYTHONPATH=f"{SOURCE}/libraries/python")
 
     def test_a_cache_may_miss_but_not_keep_a_cleared_value(self):
         cache = {"consistency": "eventual", "evicts": True}

@@ -136,6 +136,9 @@ class EffectProbes {
     write.arguments = Datum::of_list(arguments_for(write.verb, key, old));
     for (const Await how : {Await::kLink, Await::kLag, Await::kNo}) {
       begins ? add_transaction(method, write) : add(write);
+      // Only a value that no other call gives shows that a getOrPut has written it.
+      if (write.verb == ApiVerb::kGetOrPut)
+        write.arguments = Datum::of_list(arguments_for(write.verb, key, old));
       if (how != Await::kNo) add(first_way(ApiVerb::kGet, {key}), how);
     }
   }
