@@ -245,17 +245,21 @@ void Campaign::report_progress() const {
   }
   progress.elapsed = Clock::now() - began_;
   progress.stage = subject_->stage();
-  if (options_.runs && progress.runs > 0 && !guided_) {
-    const std::uint64_t to_run = count_ - std::min(count_, progress.runs);
-    progress.left = std::chrono::nanoseconds(static_cast<std::int64_t>(
-        static_cast<double>(progress.elapsed.count()) * static_cast<double>(to_run) /
-        static_cast<double>(progress.runs)));
+  const std::uint64_t seeds = progress.runs - std::min(progress.runs, aimed_runs_.load());
+  if (options_.runs && seeds > 0 && !guided_) {
+    const std::uint64_t to_run = count_ - std::min(count_, seeds);
+    progress.left = std::chrono::nanoseconds(
+        static_cast<std::int64_t>(static_cast<double>(progress.elapsed.count()) *
+                                  static_cast<double>(to_run) / static_cast<double>(seeds)));
   }
   if (options_.time) {
     const std::chrono::nanoseconds left =
         std::max(std::chrono::nanoseconds{}, budget() - progress.elapsed);
     progress.left = std::min(left, progress.left.value_or(left));
   }
+  // Runs go on after the budget for as long as something is untested.
+  if (progress.left == std::chrono::nanoseconds{} && finished_ < options_.jobs)
+    progress.left.reset();
   options_.progress(progress);
 }
 

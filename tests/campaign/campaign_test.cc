@@ -5,8 +5,10 @@
 #include <atomic>
 #include <filesystem>
 #include <fstream>
+#include <latch>
 #include <limits>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -253,6 +255,22 @@ TEST(Campaign, ReportsItsProgressAtTheEnd) {
   EXPECT_EQ(reports.back().events, result.summary.events);
   EXPECT_EQ(reports.back().broke, result.summary.broke);
   EXPECT_EQ(reports.back().left, std::chrono::nanoseconds(0));
+}
+
+TEST(Campaign, EstimatesNoTimeWhileARunOutlastsTheBudget) {
+  CampaignOptions options = options_of(30);
+  options.time = options.progress_interval = std::chrono::milliseconds(1);
+  std::optional<CampaignProgress> overdue;
+  std::latch is_reported(1);
+  options.before_run = [&](std::uint64_t) { is_reported.wait(); };
+  options.progress = [&](const CampaignProgress& progress) {
+    if (overdue) return;
+    overdue = progress;
+    is_reported.count_down();
+  };
+  EXPECT_GT(run_campaign(options).summary.runs, 0U);
+  ASSERT_TRUE(overdue.has_value());
+  EXPECT_EQ(overdue->left, std::nullopt);
 }
 
 class CampaignArtifacts : public testing::Test {
