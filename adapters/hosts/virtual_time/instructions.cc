@@ -6,6 +6,7 @@
 #include <sys/syscall.h>
 
 #include <array>
+#include <csignal>
 #include <map>
 #include <string_view>
 
@@ -20,6 +21,13 @@ struct CpuidResult {
   unsigned ecx = 0;
   unsigned edx = 0;
 };
+
+struct sigaction earlier_on_fault {};
+
+void allow_rdtsc() {
+  ::prctl(PR_SET_TSC, PR_TSC_ENABLE);
+  ::sigaction(SIGSEGV, &earlier_on_fault, nullptr);
+}
 
 void allow_cpuid(bool allows) { ::syscall(SYS_arch_prctl, ARCH_SET_CPUID, allows ? 1 : 0); }
 
@@ -62,14 +70,21 @@ void emulate_cpuid(user_regs_struct& registers) {
 }  // namespace
 
 InstructionTraps::InstructionTraps() {
-  checked(::prctl(PR_SET_TSC, PR_TSC_SIGSEGV), "trap the time stamp counter");
+  // The instruction runs again after the handler, so any other fault reaches the earlier one.
+  struct sigaction on_fault {};
+  on_fault.sa_handler = [](int) { allow_rdtsc(); };
+  on_fault.sa_flags = SA_ONSTACK;
+  checked(::sigaction(SIGSEGV, &on_fault, &earlier_on_fault), "handle a signal");
+  checked(trap_rdtsc(), "trap the time stamp counter");
   allow_cpuid(false);
 }
 
 InstructionTraps::~InstructionTraps() {
-  ::prctl(PR_SET_TSC, PR_TSC_ENABLE);
+  allow_rdtsc();
   allow_cpuid(true);
 }
+
+int trap_rdtsc() { return ::prctl(PR_SET_TSC, PR_TSC_SIGSEGV); }
 
 void trap_cpuid(Thread& thread, Word instruction) {
   static const bool kIsPossible = ::syscall(SYS_arch_prctl, ARCH_GET_CPUID, 0) == 0;

@@ -7,7 +7,8 @@
 namespace causalcheck::virtual_time {
 
 /// Traps them in this process too while it lives, since each switch to a thread would otherwise
-/// write a control register. No clock may be read meanwhile.
+/// write a control register. If this process reads a clock, as the allocator of a sanitizer does,
+/// it loses that saving.
 class InstructionTraps {
  public:
   /// Throws Unsupported.
@@ -16,6 +17,9 @@ class InstructionTraps {
   InstructionTraps(const InstructionTraps&) = delete;
   InstructionTraps& operator=(const InstructionTraps&) = delete;
 };
+
+/// In the calling process. Returns what prctl does.
+int trap_rdtsc();
 
 /// Children inherit the traps, but execve ends that of cpuid. `instruction` is as in
 /// Tracee::run_at.

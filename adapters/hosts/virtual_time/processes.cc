@@ -60,7 +60,8 @@ void fix_limit(__rlimit_resource resource, rlim_t wanted) {
   words.reserve(command.size() + 1);
   for (std::string& word : command) words.push_back(word.data());
   words.push_back(nullptr);
-  if (install_call_filter()) ::execvp(words.front(), words.data());
+  // The trap comes last, since an allocator that reads the clock would advance virtual time.
+  if (install_call_filter() && trap_rdtsc() == 0) ::execvp(words.front(), words.data());
   std::perror(words.front());
   ::_exit(127);
 }

@@ -46,9 +46,9 @@ SimulatorOutcome simulate(const SimulatorOptions& options) {
     simulation.emplace(options.seed, isolate(options));
     set_environment();
     std::signal(SIGPIPE, SIG_IGN);  // we write to pipes on behalf of threads
-    const InstructionTraps traps;
     start_first_process(*simulation, options.command);
     start_real_ticks();
+    const InstructionTraps traps;
     run_scheduler(*simulation);
   } catch (const Unsupported& error) {
     why_stopped = error.what();
