@@ -255,6 +255,7 @@ PROBE(exit_group) {
 
 PROBE(fault) {
   Reap("fault among threads", Fork([] {
+         signal(SIGSEGV, SIG_DFL);  // a sanitizer has a handler
          std::thread(Hang).detach();
          std::thread([] {
            Nap();

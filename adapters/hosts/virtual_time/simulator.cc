@@ -24,6 +24,8 @@ void set_environment() {
   variables.emplace("TZ", "UTC");
   // Or else the first run would leave files that the second reads.
   variables["PYTHONDONTWRITEBYTECODE"] = "1";
+  // LeakSanitizer needs ptrace for itself, and a program would fail or hang at its exit.
+  variables["LSAN_OPTIONS"] += ":detect_leaks=0";
   ::clearenv();
   for (const auto& [name, value] : variables) ::setenv(name.c_str(), value.c_str(), 1);
   checked(::chdir("/"), "change the directory");
