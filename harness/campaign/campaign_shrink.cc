@@ -155,7 +155,9 @@ class ShrinkSearch {
     failed_ = as_script(store != nullptr);
     if (failed_ && store != nullptr) failed_->interrupting_cuts = store->interrupting_cuts();
     if (failed_) calls_before_ = std::max(found_.calls, size_of(failed_->plan.script).calls);
+    const auto began = std::chrono::steady_clock::now();
     std::optional<ShrinkResult> shrunk = by_script();
+    const bool is_late = std::chrono::steady_clock::now() - began >= how_.time;
     bool is_shown = false;
     // Candidates without faults have shared the process of a store in a folder. Unless the result
     // fails alike there and in a new one, earlier stores have mattered, and each run gets its own.
@@ -187,8 +189,11 @@ class ShrinkSearch {
     if (shrunk) add_output(*shrunk);
     runner_.reset();
     if (!saved) return saved.error();
-    if (!shrunk && has_fault_sequence(found_.plan))
-      return Refusal::because("no smaller run failed in time (--shrink-time gives it longer)");
+    if (!shrunk && has_fault_sequence(found_.plan)) {
+      return Refusal::because(is_late
+                                  ? "no smaller run failed in time (--shrink-time gives it longer)"
+                                  : "no smaller run failed");
+    }
     if (!shrunk) return Refusal::because("it did not fail in the same way again");
     return *std::move(shrunk);
   }
