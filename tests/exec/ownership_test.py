@@ -18,6 +18,11 @@ function saved(verbsOf = fromMap) {{
   return {{...verbsOf(map), close: () => fs.writeFileSync('rows', JSON.stringify(Object.fromEntries(map)))}};
 }}
 const unlisted = (map) => ({{put: (k, v) => map.set(k, v), get: (k) => map.get(k), remove: (k) => map.delete(k), clear: () => map.clear()}});
+const direct = () => Object.fromEntries(['put', 'get', 'remove', 'clear'].map((verb) => [verb, (...args) => {{
+  const store = saved(unlisted), result = store[verb](...args);
+  store.close();
+  return result;
+}}]));
 const sorted = (map) => [...map].sort(([a], [b]) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
 """
 
@@ -105,6 +110,17 @@ class Campaigns(OwnershipTest):
                 self.adapter(make, "{disposable: true}")
                 self.assertIn("shows data in a new store", json.dumps(self.fuzz()["not_tested"]))
                 self.expect_unharmed()
+
+    def test_runs_that_share_an_id_have_a_long_prefix_in_the_users_data(self) -> None:
+        rows = ROWS | {"runm" + key: "private-5" for key in [*"abcdefgh", "ode"]}  # the id is "run"
+        for make, options in (("() => saved()", "{folder: true}"),
+                              ("({draw}) => (draw('file', [false, true]) ? direct() : unlisted(new Map()))", "{disposable: true, simulate: true}"),
+                              ("() => saved()", "{simulate: true}")):
+            with self.subTest(options):
+                self.write("rows", json.dumps(rows))
+                self.adapter(make, options)
+                self.assertRegex(json.dumps(self.fuzz("--runs 12")["not_tested"]), "clear.*disposable")
+                self.assertLessEqual(rows.items(), json.loads(self.read("rows")).items())
 
     def test_foreign_rows_are_neither_blamed_nor_saved(self) -> None:
         self.adapter("() => saved((map) => ({...fromMap(map, {ranges: ['limit']}), scan: ({limit}) => sorted(map).slice(0, limit), "

@@ -21,6 +21,13 @@ bool is_keyless(ApiVerb verb) {
   return verb == ApiVerb::kSize || verb == ApiVerb::kCount || verb == ApiVerb::kValues;
 }
 
+/// The prefix of `run` in a store that may be the user's. The id of a run in a folder or a
+/// simulation is so short that keys of the user could begin with it.
+std::string long_prefix(const RunInfo& run) {
+  constexpr std::string_view kFiller = "-causalcheck-7c1e94b2d5f30a8";  // as long as other ids
+  return (run.id + std::string(kFiller)).substr(0, std::max(run.id.size(), kFiller.size())) + 'm';
+}
+
 }  // namespace
 
 StoreGuard::StoreGuard(const TableOffer& offer)
@@ -117,6 +124,7 @@ Result<void> StoreGuard::probe(const RunInfo& run, const SendCalls& send) {
   known_->has_probe_failed = looked.has_error();
   is_spent_ = is_ours_ && known_->was_empty && !found.sign.empty();
   known_->was_empty = known_->was_empty || (looked.has_value() && found.sign.empty());
+  known_->had_data = !found.sign.empty();
   // The runs make the same calls, and report their errors.
   return looked.has_error() && looked.error().code != ErrorCode::kRejected ? looked
                                                                            : Result<void>();
@@ -134,7 +142,7 @@ Result<void> StoreGuard::probe_sharing(const RunInfo& run, const Open& open,
     return {};
   }
   const ContractTerms& contract = access_.offer.contract;
-  const std::string prefix = run.id + 'm';
+  const std::string prefix = long_prefix(run);
   const Datum key = contract.has_number_keys ? Datum::of_number(kProbeNumber) : Datum(prefix + 'a');
   const Datum value = plain_value(contract.values, 1);
   const std::optional<Invocation> put = access_.call_of(ApiVerb::kPut, {key, value});
@@ -216,7 +224,9 @@ void StoreGuard::decide(const RunInfo& run) {
   access_.veto = is_declared_ ? why_not : "";
   const bool meets_late_writes = is_reused_ && !access_.offer.contract.has_number_keys &&
                                  (is_ours_ || may_show_writes_late(access_.offer));
-  prefix_ = access_.is_owned && !meets_late_writes ? "" : run.id + 'm';
+  const bool has_users_data = !access_.veto.empty() || (known_->had_data && !is_ours_);
+  prefix_ = has_users_data ? long_prefix(run) : run.id + 'm';
+  if (access_.is_owned && !meets_late_writes) prefix_.clear();
 }
 
 Invocation StoreGuard::as_sent(const Invocation& recorded) const {

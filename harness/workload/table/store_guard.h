@@ -87,6 +87,7 @@ class StoreGuard {
     ForeignData foreign{};
     Leftovers left{};
     bool was_empty = false;    // at some probe
+    bool had_data = false;     // at the last probe
     bool shares_data = false;  // although the stores with default options do not
   };
 
