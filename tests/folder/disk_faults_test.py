@@ -90,6 +90,27 @@ serve(make, folder=True)
         self.assertEqual(self.campaign(f"{sys.executable} -S store.py", "--faults power-loss --seed 4 --runs 2", 0)["violations"], [])
 
 
+class Compaction(DiskTest):
+    # With `unlinks`, the last way to compact deletes the log before its replacement is there.
+    STORE = LOG.replace('''    return {"put": put, ''', """
+    def compact(way):
+        nonlocal file
+        if way == "d" and "unlinks" in sys.argv: os.unlink(log.name)
+        with open(f"{env.folder}/new", "w") as new: new.writelines(json.dumps(row) + "\\n" for row in rows.items())
+        os.rename(new.name, log.name)
+        os.close(file)
+        file = os.open(log.name, os.O_WRONLY | os.O_APPEND)
+    return {"put": put, "maintain": {way: (lambda way: lambda: compact(way))(way) for way in "abcd"}, """)
+
+    def test_the_first_crash_images_show_a_kill_within_each_way_to_maintain(self) -> None:
+        self.write("store.py", self.STORE)
+        command = f"{sys.executable} -S store.py"
+        for seed in 4, 8, 12:
+            with self.subTest(seed):
+                self.assertIn("maintain", self.told(self.campaign(f"{command} unlinks", f"--faults crash --seed {seed} --runs 1 --events 4", 1)))
+        self.assertEqual(self.campaign(command, "--faults crash --seed 4 --runs 2", 0)["violations"], [])
+
+
 class SlowDisk(DiskTest):
     # With `behind`, a put waits for its write for only 2 ms.
     STORE = LOG.replace("os.write(file, line) < len(line)", "write(file, line) < len(line)").replace("def make(env):", """

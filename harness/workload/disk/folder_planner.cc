@@ -116,13 +116,27 @@ std::vector<bool> places_to_end(const CallScript& script) {
   return places;
 }
 
+/// Of the images of a tour: those between its calls, and then those within its calls of `maintain`.
+void keep_images_of_tour(const std::vector<ImageCase>& cases, const CallScript& calls,
+                         std::vector<std::vector<std::size_t>>& images) {
+  const auto is_in_call = [&](std::size_t i) { return cases[i].is_in_call; };
+  const auto is_in_maintain = [&](std::size_t i) {
+    return cases[i].calls > 0 && calls[cases[i].calls - 1].invocation.verb == ApiVerb::kMaintain;
+  };
+  const auto within = std::ranges::stable_partition(
+      images, [&](const auto& image) { return !std::ranges::all_of(image, is_in_call); });
+  const auto others = std::ranges::remove_if(
+      within, [&](const auto& image) { return std::ranges::none_of(image, is_in_maintain); });
+  images.erase(others.begin(), others.end());
+}
+
 // The few random scripts of a short campaign may never let a rare verb change anything, or many
 // keys.
 std::vector<Aim> tours_of(const ApiMenu& menu, const Variety& variety) {
   using enum Aim::Goal;
   std::vector<Aim> tours;
   const auto writes = [](const Invocation& method) { return row_of(method.verb).writes; };
-  if (std::ranges::count_if(menu.methods, writes) > 2) {
+  if (std::ranges::count_if(menu.methods, writes) > 2 || menu_has(menu, ApiVerb::kMaintain)) {
     tours.push_back({kMap});
     if (menu_has(menu, ApiVerb::kIncrement)) tours.push_back({kCounters});
   }
@@ -391,9 +405,9 @@ Result<std::optional<std::size_t>> FolderPlanner::find_suspect(
   std::size_t images_read = 0;
   bool may_be_closed = false;
   std::vector<std::size_t> sound;  // the cases of the first round whose images have opened
-  for (const auto& cases : cases_by_image(cases_, script_.calls.size(), plan.seed)) {
-    const auto is_in_call = [&](std::size_t i) { return cases_[i].is_in_call; };
-    if (round_.tour && std::ranges::all_of(cases, is_in_call)) continue;
+  auto images = cases_by_image(cases_, script_.calls.size(), plan.seed);
+  if (round_.tour) keep_images_of_tour(cases_, script_.calls, images);
+  for (const auto& cases : images) {
     const bool is_owed =
         ((round_.tour || rounds_ != Rounds::kShareOfTime) && images_read++ < kImagesLeast) ||
         lacks_images();
