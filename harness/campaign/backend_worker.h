@@ -193,7 +193,8 @@ class BackendWorker final : public Worker {
     if (causes_ != nullptr && !has_learned_ && is_of_api(plan_.script)) learn_cause(verdict);
     if (folder_planner_ && verdict != Verdict::kBreaks) {
       return folder_planner_->go_on(plan_, runner().bare_history(), [this] {
-        return folder_planner_->lacks_images() ? is_past(options_.max_time) : is_over();
+        const bool is_owed = options_.max_time && folder_planner_->owes_images();
+        return is_owed ? is_past(options_.max_time) : is_over();
       });
     }
     return runs_ == nullptr ? Attempt<bool>(false) : runs_->go_on(runner().bare_history(), verdict);

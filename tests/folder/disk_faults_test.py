@@ -110,6 +110,12 @@ class Compaction(DiskTest):
                 self.assertIn("maintain", self.told(self.campaign(f"{command} unlinks", f"--faults crash --seed {seed} --runs 1 --events 4", 1)))
         self.assertEqual(self.campaign(command, "--faults crash --seed 4 --runs 2", 0)["violations"], [])
 
+    def test_those_images_are_also_opened_after_the_budget(self) -> None:
+        self.write("store.py", self.STORE.replace('"abcd"', '"abcdefghijklmnopqrst"'))
+        flags = "--faults crash --seed 4 --jobs 1 --time 1ms --max-time 10m"
+        found = self.campaign(f"{sys.executable} -S store.py unlinks", flags, 1)["violations"][0]
+        self.assertEqual(found["seed"], 4)
+
 
 class SlowDisk(DiskTest):
     # With `behind`, a put waits for its write for only 2 ms.

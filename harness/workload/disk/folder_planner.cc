@@ -307,11 +307,17 @@ bool FolderPlanner::begin_round(Plan& plan) {
   return true;
 }
 
-bool FolderPlanner::begin_tour(Plan& plan) {
-  if (is_plain() || (kinds_ & kCuts).empty()) return false;
+std::optional<Aim> FolderPlanner::next_tour() const {
+  if (is_plain() || (kinds_ & kCuts).empty()) return std::nullopt;
   const std::vector<Aim> tours = tours_of(*menu_, options_.variety.value_or(Variety{}));
-  if (tours_begun_ >= tours.size()) return false;
-  round_.tour = tours[tours_begun_++];
+  return tours_begun_ < tours.size() ? std::optional(tours[tours_begun_]) : std::nullopt;
+}
+
+bool FolderPlanner::begin_tour(Plan& plan) {
+  const std::optional<Aim> tour = next_tour();
+  if (!tour) return false;
+  round_.tour = tour;
+  ++tours_begun_;
   return begin_round(plan);
 }
 

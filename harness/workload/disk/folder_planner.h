@@ -68,7 +68,8 @@ class FolderPlanner {
                                     const std::function<bool()>& is_stopped);
   /// So many images are read even if they take longer than their share of the time.
   void require_images(std::uint64_t count) { images_required_ = count; }
-  [[nodiscard]] bool lacks_images() const { return images_required_ > 0; }
+  /// During `go_on`: whether some of those, or the images of a tour, are still to be read.
+  [[nodiscard]] bool owes_images() const { return lacks_images() || round_.tour || next_tour(); }
   /// Adds the images that were read since the last call.
   void add_news(FaultTallies& tallies);
 
@@ -78,7 +79,7 @@ class FolderPlanner {
   /// One recorded run of a seed.
   struct Round {
     std::uint64_t number = 0;
-    /// A tour calls each method of a family, and opens the images between the calls.
+    /// A tour calls each method of a family, and opens only some of the images within the calls.
     std::optional<Aim> tour{};
 
     /// Only that one may have an old store, and runs that go on from its images.
@@ -91,10 +92,12 @@ class FolderPlanner {
   void add_power_losses_after_kills(const std::vector<std::size_t>& cases, std::uint64_t seed,
                                     bool reads_bind);
   [[nodiscard]] KindOfRun kind_of(const PlanOptions& options, std::uint64_t seed) const;
+  [[nodiscard]] bool lacks_images() const { return images_required_ > 0; }
   [[nodiscard]] bool is_plain() const { return menu_ == &plain_menu_; }
   void choose_menu(const PlanOptions& options, KindOfRun kind, Plan& plan);
   void draw_run(KindOfRun kind, FaultSet faults, Plan& plan);
   [[nodiscard]] bool begin_round(Plan& plan);
+  [[nodiscard]] std::optional<Aim> next_tour() const;
   [[nodiscard]] bool begin_tour(Plan& plan);
   [[nodiscard]] bool draw_image_script(const Plan& plan, std::uint32_t length, ShapeDraws& draws);
   [[nodiscard]] bool draw_old_store(const Plan& plan, ShapeDraws& draws);
