@@ -123,11 +123,13 @@ void keep_images_of_tour(const std::vector<ImageCase>& cases, const CallScript& 
   const auto is_in_maintain = [&](std::size_t i) {
     return cases[i].calls > 0 && calls[cases[i].calls - 1].invocation.verb == ApiVerb::kMaintain;
   };
-  const auto within = std::ranges::stable_partition(
-      images, [&](const auto& image) { return !std::ranges::all_of(image, is_in_call); });
-  const auto others = std::ranges::remove_if(
-      within, [&](const auto& image) { return std::ranges::none_of(image, is_in_maintain); });
-  images.erase(others.begin(), others.end());
+  const auto is_between = [&](const auto& image) {
+    return !std::ranges::all_of(image, is_in_call);
+  };
+  std::erase_if(images, [&](const auto& image) {
+    return !is_between(image) && std::ranges::none_of(image, is_in_maintain);
+  });
+  std::stable_partition(images.begin(), images.end(), is_between);
 }
 
 // The few random scripts of a short campaign may never let a rare verb change anything, or many
