@@ -2,9 +2,18 @@
 #
 # A unit holds the files of one target below one folder, such as harness/formats or harness/cli/print. Their
 # file-local names must differ. The rule looks at paths alone, so an edit never moves a file to another unit.
+# A source that is being edited leaves its unit and compiles alone, so that its next edit costs only seconds.
 
 option(CAUSALCHECK_QUICK_BUILD "Compile code that no run and no check spends time in with -Og, in half the time" OFF)
 option(CAUSALCHECK_LARGE_UNITS "Make as few units as possible: a full build is quicker, and one after an edit slower" OFF)
+
+# scripts/build keeps this list of the sources that are being edited.
+set(edited_list ${PROJECT_BINARY_DIR}/edited_sources.txt)
+if(NOT EXISTS ${edited_list})
+  file(TOUCH ${edited_list})
+endif()
+file(STRINGS ${edited_list} CAUSALCHECK_EDITED_SOURCES)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${edited_list})
 
 # The code that every run goes through. It is one unit, so that the compiler can inline across its files, and
 # scripts/profile compiles it with a profile.
@@ -65,10 +74,14 @@ function(_causalcheck_group_sources target)
       continue()
     endif()
     _causalcheck_unit_of(${path})
-    set_property(SOURCE ${file} PROPERTY UNITY_GROUP ${group}${target})
-    set(unit ${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${target}.dir/Unity/unity_${group}${target}_cxx.cxx)
-    if(group STREQUAL run_ AND (CAUSALCHECK_QUICK_BUILD OR CAUSALCHECK_RUN_CODE_OPTIONS))
-      set(run_object ${unit}.o)
+    if(path IN_LIST CAUSALCHECK_EDITED_SOURCES)
+      set(unit ${file})
+    else()
+      set_property(SOURCE ${file} PROPERTY UNITY_GROUP ${group}${target})
+      set(unit ${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${target}.dir/Unity/unity_${group}${target}_cxx.cxx)
+      if(group STREQUAL run_ AND (CAUSALCHECK_QUICK_BUILD OR CAUSALCHECK_RUN_CODE_OPTIONS))
+        set(run_object ${unit}.o)
+      endif()
     endif()
     if(is_cold)
       set_property(SOURCE ${unit} PROPERTY COMPILE_OPTIONS -Og)
