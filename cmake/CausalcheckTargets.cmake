@@ -222,7 +222,7 @@ endfunction()
 # what stands in cascade_test.cc. THREADS are files like SOURCES that the thread sanitizer has to see;
 # its build has no others. OPTIONAL names pairs: without the target, which a build may leave out, the file is left
 # out, too; `a+b` are two targets. PROGRAMS are what the tests start.
-# .ci/run puts a SANITIZED folder under the address sanitizer, except for its LONG files. scripts/nightly adds the other
+# `.ci/run asan` puts a SANITIZED folder under the address sanitizer, except for its LONG files. scripts/nightly adds the other
 # tests of scripts/test, and puts all THREADS files under the thread sanitizer.
 function(causalcheck_add_tests)
   cmake_parse_arguments(PARSE_ARGV 0 ARG "SANITIZED" "NAME" "SOURCES;THREADS;LONG;DEPS;OPTIONAL;DEFINES;PROGRAMS")
@@ -297,7 +297,8 @@ endfunction()
 
 # causalcheck_add_python_test(<file below tests/> [LABELS <label>...])
 #
-# Makes a ctest entry of a unittest module. It runs in the top folder, with the built program in the PATH.
+# Makes a ctest entry of a unittest module. It runs in the top folder, with the built program in the PATH. One with the
+# label `static` only reads the sources, so it needs no program, and `.ci/run quick` runs it.
 function(causalcheck_add_python_test file)
   cmake_parse_arguments(PARSE_ARGV 1 ARG "" "" "LABELS")
   cmake_path(GET file STEM test)
@@ -307,7 +308,11 @@ function(causalcheck_add_python_test file)
     return()
   endif()
   add_test(NAME ${test} COMMAND ${PYTHON_PROGRAM} -B -m unittest tests/${file} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-  causalcheck_tests_need(${test} TARGETS causalcheck)
+  if(static IN_LIST ARG_LABELS)
+    causalcheck_tests_need(${test})
+  else()
+    causalcheck_tests_need(${test} TARGETS causalcheck)
+  endif()
   set_tests_properties(${test} PROPERTIES TIMEOUT 900 LABELS "${ARG_LABELS}"
     ENVIRONMENT_MODIFICATION "PATH=path_list_prepend:$<TARGET_FILE_DIR:causalcheck>")
 endfunction()
