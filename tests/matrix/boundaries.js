@@ -35,6 +35,7 @@ const STORES = {
   size: () => dropping((key, value) => HEADER + key.length + value.length === PAGE, {sizes: [PAGE]}),
   value: () => dropping((key, value) => value === '<tombstone>', {values: ['<tombstone>']}),
   wrong: () => dropping(() => false, {sizes: ['4k']}),
+  huge: () => dropping(() => false, {keys: ['k'.repeat(2 ** 20 + 1)]}),
   pause: idling,
   'simulated-pause': idling,
   outage: (env) => onFirstNode(env, {dictionary: {durations: [IDLE_MS]}}, (node) => {

@@ -101,6 +101,7 @@ class Boundaries(PointsTest):
 
     def test_a_wrong_dictionary_is_refused(self):
         self.assertIn('dictionary has "4k" among its sizes, which are whole bytes', self.fuzz("wrong", 4))
+        self.assertRegex(self.fuzz("huge", 4), "dictionary has 1048577 bytes in one of its keys, .{,200}; shorten it")
 
     def test_a_run_of_nodes_that_has_had_its_events_goes_on_with_its_ending(self):
         puts = [{"invoke": "put", "args": ["a", f"v{n}"]} for n in range(100)]

@@ -162,6 +162,8 @@ TEST(PlanFile, RefusesWhatDoesNotFitByName) {
             "\"choices[1]\" must be a whole number from 0 to 4,294,967,295, found true");
   EXPECT_EQ(problem_of(with(text, "\"choices\": [", "\"choices\": [[],")),
             "\"choices[0]\" must be a whole number from 0 to 4,294,967,295, found []");
+  EXPECT_THAT(problem_of(with(text, R"("backend": ")", R"("backend": "exec:a\u0000)")),
+              testing::StartsWith(R"("backend" must be free of \u0000)"));
   EXPECT_EQ(problem_of(with(text, "\"delay\"", "7")), "\"faults[0]\" must be a string, found 7");
   EXPECT_EQ(problem_of(with(text, "causalcheck-plan", "causalcheck-history")),
             "\"format\" must be \"causalcheck-plan\", found \"causalcheck-history\"");

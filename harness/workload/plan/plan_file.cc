@@ -233,6 +233,8 @@ void read_members(JsonMembers<> json, LoadedPlan& loaded) {
   json["hash"].read(loaded.stored_hash);
   json["seed"].read(plan.seed);
   json["backend"].read(plan.backend);
+  if (plan.backend.find('\0') != std::string::npos)
+    json["backend"].refuse("free of \\u0000, at which a command would end");
   json["clients"].read(plan.clients);
   json["topics"].read(plan.topics);
   json["events"].read(plan.events);

@@ -86,6 +86,11 @@ Attempt<void> validate_dictionary(const ContractTerms& contract) {
     if ((!words.is_list() && !words.is_null()) || words.items().size() > kWordsMax)
       return refuse(fmt::format("needs a list of at most {} {}", kWordsMax, name));
     for (const Datum& word : words.items()) {
+      const std::size_t bytes = word.is_text() ? word.text().size() : word.json().size();
+      if (bytes > model::kUsualValueBytesMax) {
+        return refuse(fmt::format("has {} bytes in one of its {}, {}; shorten it to at most {}",
+                                  bytes, name, brief_text(word), model::kUsualValueBytesMax));
+      }
       if (const std::string wanted = misfit_of(name, word, contract); !wanted.empty())
         return refuse(
             fmt::format("has {} among its {}, which are {}", brief_text(word), name, wanted));
