@@ -3,8 +3,10 @@ package causalcheck
 // This file opens and closes the store of each run, and describes it to the program.
 
 import (
+	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"reflect"
 	"strings"
 	"sync"
@@ -231,10 +233,31 @@ func (a *adapter) endRun() {
 		a.warn("closing the store", a.store.close())
 	}
 	for _, folder := range a.folders {
-		a.warn("removing the folder", os.RemoveAll(folder))
+		a.warn("removing the folder", removeTree(folder))
 	}
 	a.store, a.model, a.folders = nil, nil, nil
 	a.test.keepForExit()
+}
+
+// removeTree follows no link and enters no mount, whose removal fails with EBUSY.
+func removeTree(path string) error {
+	err := os.Remove(path)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	if !errors.Is(err, os.ErrExist) { // which includes ENOTEMPTY
+		return err
+	}
+	entries, err := os.ReadDir(path)
+	for _, entry := range entries {
+		if failed := removeTree(filepath.Join(path, entry.Name())); err == nil {
+			err = failed
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return os.Remove(path)
 }
 
 func (a *adapter) warn(action string, err error) {

@@ -103,6 +103,26 @@ function checkTableOptions({clock: movesClock, folder, disposable = false, simul
   if (typeof disposable !== 'boolean') throw new TypeError('disposable has to be true or false');
 }
 
+/**
+ * Follows no link and enters no mount, for which rmdir fails with EBUSY. Returns whether all is gone.
+ * @param {Buffer} file  A name need not be UTF-8.
+ * @param {number} [rounds]  How often a folder is emptied, since a closed store may still be writing there.
+ * @returns {boolean}
+ */
+function removeTree(file, rounds = 4) {
+  try {
+    if (fs.lstatSync(file).isDirectory()) fs.rmdirSync(file);
+    else fs.unlinkSync(file);
+    return true;
+  } catch (error) {
+    const {code} = Object(error);
+    if (code === 'ENOENT' || code === 'EBUSY') return code === 'ENOENT';
+    if (rounds === 0 || (code !== 'ENOTEMPTY' && code !== 'EEXIST')) throw error;
+  }
+  const inside = fs.readdirSync(file, 'buffer').map((name) => removeTree(Buffer.concat([file, Buffer.from('/'), name])));
+  return inside.every(Boolean) && removeTree(file, rounds - 1);
+}
+
 class ApiAdapter {
   /** @type {OpenStore | undefined} */
   #store;
@@ -251,7 +271,7 @@ class ApiAdapter {
   }
 
   #removeFolders() {
-    for (const folder of this.#folders.splice(0)) fs.rmSync(folder, {recursive: true, force: true, maxRetries: 3});
+    for (const folder of this.#folders.splice(0)) removeTree(Buffer.from(folder));
   }
 
   async #endRun() {

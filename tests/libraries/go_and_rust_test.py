@@ -6,6 +6,7 @@ import shutil
 
 from tests.compiled import built
 from tests.program import FIND_ONLY, SOURCE, ProgramTest
+from tests.users_folder import UsersFolder
 
 
 class Shared:
@@ -65,6 +66,10 @@ class Shared:
             # This seed is aimed at a cascade, whose keys the library removes.
             self.sh(self.command("shared"), CAUSALCHECK_SEED="9001200000000002")
             self.assertEqual(self.sh("ls data; cat data/a"), "a\nmine\n")
+
+        def test_what_is_mounted_or_linked_into_its_folder_is_not_removed(self) -> None:
+            self.env["CAUSALCHECK_RUNS"] = "1"
+            UsersFolder(self).expect_spared_by(self.command("attached"))
 
         def test_a_second_store_needs_its_own_name(self) -> None:
             said = self.sh(self.command("twice"))

@@ -4,6 +4,7 @@ import re
 import shutil
 
 from tests.program import FIND_ONLY, SOURCE, ProgramTest
+from tests.users_folder import UsersFolder
 
 # Every fifth put happens and then throws. With `racy`, compare-and-set is two steps.
 NODE_STORE = """
@@ -259,3 +260,25 @@ class Libraries(ProgramTest):
         holds = """cd 'a b'; python3 -c 'import causalcheck, sys; causalcheck.assert_holds(*sys.argv[1:])' """
         self.assertIn("one client cannot contend", self.sh(holds + "memory --runs 3 --clients 1", 1))
         self.assertIn("can't open file", self.sh(holds + "none.py", 1))
+
+
+class Folders(ProgramTest):
+    def test_what_is_mounted_or_linked_into_one_is_not_removed(self) -> None:
+        self.write("store.js", f"""require('{SOURCE}/libraries/node/api.js').serve((env) => {{
+            require('node:child_process').execFileSync('sh', ['attach', env.folder]);
+            const rows = new Map();
+            return {{put: (key, value) => void rows.set(key, value), get: (key) => rows.get(key)}};
+        }});""")
+        self.write("store.py", """if True:
+            import subprocess
+            from causalcheck.api import serve
+            def store(env):
+                subprocess.run(["sh", "attach", env.folder], check=True)
+                rows = {}
+                return {"put": lambda key, value: rows.update({key: value}), "get": lambda key: rows.get(key)}
+            serve(store)""")
+        self.env["PYTHONPATH"] = str(SOURCE / "libraries/python")
+        mine = UsersFolder(self)
+        for command in "node store.js", "python3 -B store.py":
+            with self.subTest(command):
+                mine.expect_spared_by(f"causalcheck fuzz 'exec:{command}' --seed 1 --runs 1 --events 20")

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import contextlib
+import errno
 import os
 import re
-import shutil
+import stat
 import sys
 import tempfile
 import threading
@@ -159,6 +160,19 @@ def _remove_key(store: OpenStore, table: Table, key: object) -> None:
         store.awaited(function_of(table, verb)(arguments[verb]))
 
 
+def _remove_tree(path: str) -> None:
+    """Follows no link and enters no mount, for which rmdir fails with EBUSY."""
+    with contextlib.suppress(OSError):
+        try:
+            (os.rmdir if stat.S_ISDIR(os.lstat(path).st_mode) else os.unlink)(path)
+        except OSError as error:
+            if error.errno not in (errno.ENOTEMPTY, errno.EEXIST):
+                raise
+            for name in os.listdir(path):
+                _remove_tree(os.path.join(path, name))
+            os.rmdir(path)
+
+
 def _mark_output(mark: str) -> None:
     """Tells CausalCheck whose output follows."""
     print(f"\x1ecausalcheck {mark}", file=sys.__stderr__, flush=True)
@@ -295,7 +309,7 @@ class _ApiAdapter(_Adapter):
         self.owners = {}
         self.close_store(store)
         while self.folders:
-            shutil.rmtree(self.folders.pop(), ignore_errors=True)
+            _remove_tree(self.folders.pop())
         Clock.offset_ms = 0
 
     def connection(self, session: _Session) -> object:

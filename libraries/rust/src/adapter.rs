@@ -12,9 +12,9 @@ use crate::store::{Opener, Store, Tokens};
 use crate::{lock, Env, Test};
 use std::collections::BTreeSet;
 use std::os::unix::fs::DirBuilderExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::{env, fs, mem};
+use std::{env, fs, io, mem};
 
 #[derive(Default)]
 pub struct Run<'a> {
@@ -174,7 +174,7 @@ impl<'a> Adapter<'a> {
             self.warn("closing the store", store.close());
         }
         for folder in run.folders.iter().filter(|folder| folder.exists()) {
-            self.warn("removing the folder", fs::remove_dir_all(folder).map_err(Into::into));
+            self.warn("removing the folder", remove_tree(folder).map_err(Into::into));
         }
     }
 
@@ -203,4 +203,19 @@ fn offer(store: &Store) -> Result<Value> {
         "connects": store.connects, "tokens": store.connects.then(|| table.has("connectWithToken")),
         "drains": false, "reference": true, "model_has_map": table.is_map() && reference.has("put"),
     })
+}
+
+/// Follows no link and enters no mount, whose removal fails with EBUSY.
+fn remove_tree(path: &Path) -> io::Result<()> {
+    const ENOTEMPTY: i32 = 39;
+    if !fs::symlink_metadata(path)?.is_dir() {
+        return fs::remove_file(path);
+    }
+    match fs::remove_dir(path) {
+        Err(error) if error.raw_os_error() == Some(ENOTEMPTY) || error.kind() == io::ErrorKind::AlreadyExists => {}
+        other => return other,
+    }
+    let removed: Vec<_> = fs::read_dir(path)?.map(|entry| remove_tree(&entry?.path())).collect();
+    removed.into_iter().collect::<io::Result<()>>()?;
+    fs::remove_dir(path)
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"strconv"
 	"strings"
 	"sync"
@@ -209,6 +210,13 @@ func TestShared(t *testing.T) {
 			Clear:    func() error { return errors.New("clear was called") },
 			Contract: cc.Contract{Keys: []string{"plain"}},
 		}, nil
+	})
+}
+
+func TestAttached(t *testing.T) {
+	cc.Check(t, disposable, func(env *cc.Env) (cc.Strings, error) {
+		table, _ := newMap(env)
+		return table, exec.Command("sh", "attach", env.Folder).Run()
 	})
 }
 

@@ -166,6 +166,14 @@ fn shared() {
 }
 
 #[test]
+fn attached() {
+    Test::new().disposable().check(|env| {
+        std::process::Command::new("sh").arg("attach").arg(env.folder()).status()?;
+        Ok(new_map())
+    });
+}
+
+#[test]
 fn twice() {
     Test::new().disposable().check(|_| Ok(new_map()));
     let test = if has_bug() { Test::new() } else { Test::new().case("it's (another) store") };
