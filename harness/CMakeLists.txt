@@ -398,6 +398,7 @@ causalcheck_add_library(
     support/files/out_folder.h
     support/files/output_capture.cc support/files/output_capture.h
     support/files/own_program.cc support/files/own_program.h
+    support/files/removal.cc support/files/removal.h
     support/files/store_lock.cc support/files/store_lock.h
     support/files/temporary_folder.cc support/files/temporary_folder.h
     support/files/text_input.cc support/files/text_input.h

@@ -13,6 +13,7 @@
 #include "checker/visible.h"
 #include "harness/formats/json/json_text.h"
 #include "harness/support/files/files.h"
+#include "harness/support/files/removal.h"
 #include "harness/support/files/temporary_folder.h"
 #include "harness/support/secrets.h"
 #include "harness/support/text/shell_word.h"
@@ -294,8 +295,7 @@ class ProgramEngine final : public Engine {
     if (server_.child) {
       if (auto closed = server_.ask("close", {}); !closed) return closed;
     }
-    std::error_code ignored;  // what stays goes with `folder_`
-    std::filesystem::remove_all(run_folder(), ignored);
+    static_cast<void>(remove_tree(run_folder()));  // what stays goes with `folder_`
     if (calendar_.is_used_up()) {
       calendar_ = {};
       server_ = {};

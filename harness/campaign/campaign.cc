@@ -20,6 +20,7 @@
 #include "harness/campaign/subject.h"
 #include "harness/report/summary/step_text.h"
 #include "harness/run/inconclusive.h"
+#include "harness/support/files/removal.h"
 #include "harness/support/text/words.h"
 #include "harness/workload/plan/script_rules.h"
 
@@ -205,9 +206,8 @@ CampaignResult Campaign::run() {
   CampaignResult result = collect();
   for (const auto& job : jobs_) {
     // A violation says more than the error, and mostly has the same cause.
-    std::error_code ignored;
     if (job->error && result.errors.empty() && !job->error->folder.empty()) {
-      std::filesystem::remove_all(job->error->folder, ignored);
+      static_cast<void>(remove_tree(job->error->folder));
     }
   }
   const bool has_error = !result.errors.empty();

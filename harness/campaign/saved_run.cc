@@ -16,6 +16,7 @@
 #include "harness/campaign/campaign_shrink.h"
 #include "harness/support/files/files.h"
 #include "harness/support/files/out_folder.h"
+#include "harness/support/files/removal.h"
 
 namespace causalcheck {
 namespace {
@@ -84,15 +85,14 @@ Attempt<std::optional<SavedRun>> save_new(
   const Attempt<std::string> beside = folder_beside(folder);
   if (!beside) return beside.error();
   std::optional<FileDescriptor> lock = lock_of(*beside);
-  std::error_code ignored;
   Attempt<std::vector<std::string>> problems = fill(*beside, artifact, add);
   if (!problems) {
-    fs::remove_all(*beside, ignored);
+    static_cast<void>(remove_tree(*beside));
     return Refusal::because(boost::replace_all_copy(problems.error().text, *beside, folder));
   }
   if (::rename(beside->c_str(), folder.c_str()) != 0) {
     const int error = errno;
-    fs::remove_all(*beside, ignored);
+    static_cast<void>(remove_tree(*beside));
     if (error == EEXIST || error == ENOTEMPTY || error == ENOTDIR) return std::optional<SavedRun>();
     return Refusal::because(fmt::format("the folder {} could not be made: {}", folder,
                                         std::generic_category().message(error)));

@@ -1,5 +1,5 @@
 # Stores made from a folder. They run programs, which gain nothing from a sanitizer in the harness.
-set(disk_test_files disk_model_test.cc ext4_test.cc file_idioms.cc file_idioms.h watched_child.cc watched_child.h)
+set(disk_test_files disk_model_test.cc ext4_test.cc file_idioms.cc file_idioms.h own_signals_test.cc watched_child.cc watched_child.h)
 _causalcheck_name_files(real_stores.cc small_stores.cc small_stores.h threaded_stores.cc ${disk_test_files})
 if(CAUSALCHECK_SANITIZE)
   return()

@@ -5,6 +5,7 @@ causalcheck_add_tests(NAME harness_tests SANITIZED
     late_listing_test.cc
     machine_limits_test.cc
     path_escape_test.cc
+    removal_test.cc
     result_test.cc
     secrets_test.cc
     settings_test.cc

@@ -77,6 +77,9 @@ TEST(TemporaryFolder, IsLeftAloneWhileItHasAnOwner) {
 TEST(TemporaryFolder, RemovesNothingThatIsNotKnownToBeOne) {
   const ScratchFolder scratch;
   scratch.write("causalcheck-notes/mine.txt", "keep");
+  scratch.write("causalcheck-notes.in-use", "");
+  scratch.write("causalcheck-my-backup/mine.txt", "keep");
+  scratch.write("causalcheck-my-backup.in-use", "keep");
   scratch.write("other/mine.txt", "keep");
   scratch.write("other.in-use", "keep");
   fs::create_directory_symlink(scratch / "other", scratch / "causalcheck-link");

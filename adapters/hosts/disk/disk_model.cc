@@ -170,8 +170,8 @@ class DiskModel::Rebuilder {
 };
 
 DiskModel::DiskModel(const std::string& folder, std::string hidden_prefix)
-    : hidden_prefix_(std::move(hidden_prefix)) {
-  root_ = open_node(AT_FDCWD, folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
+    : folder_(folder), hidden_prefix_(std::move(hidden_prefix)) {
+  if (is_own_directory()) root_ = open_node(AT_FDCWD, folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
   if (root_ == nullptr) {
     note_blind_spot(folder + " cannot be opened");
     root_ = std::make_shared<Node>();
@@ -536,7 +536,7 @@ void DiskModel::check_outsiders() {
 }
 
 FolderImage DiskModel::after(const PowerCut& cut, std::vector<std::string>& losses) {
-  scan();
+  if (is_own_directory()) scan();
   settle_other_calls(std::nullopt);
   settle_writes(std::nullopt);
   check_outsiders();

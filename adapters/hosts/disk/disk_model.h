@@ -179,6 +179,8 @@ class DiskModel {
                                     const FolderImage& left) const;
 
   [[nodiscard]] NodePointer open_node(int directory, const std::string& name, int flags);
+  [[nodiscard]] NodePointer open_entry(const Node& directory, const std::string& name, mode_t type);
+  [[nodiscard]] bool is_own_directory();
   void list(const NodePointer& directory, const std::string& prefix, Listing& listing);
   [[nodiscard]] Listing stable_listing();
   void scan();
@@ -198,6 +200,7 @@ class DiskModel {
   [[nodiscard]] std::vector<bool> survivors(const PowerCut& cut) const;
   void check_outsiders();
 
+  const std::string folder_;
   const std::string hidden_prefix_;
   std::map<std::pair<dev_t, ino_t>, std::weak_ptr<Node>> nodes_{};
   std::uint64_t nodes_made_ = 0;

@@ -9,9 +9,13 @@
 #include <algorithm>
 
 #include "adapters/hosts/disk/disk_node.h"
+#include "harness/support/files/removal.h"
 
 namespace causalcheck {
 namespace {
+
+constexpr const char* kOnlyOwnFiles =
+    "CausalCheck rebuilds only its own files; copy the data into the folder instead";
 
 /// That counts even if `file` has been removed, since a power loss may undo the removal.
 bool may_lose_synced_data(const DiskModel::Node& file) {
@@ -22,6 +26,29 @@ bool may_lose_synced_data(const DiskModel::Node& file) {
 
 void DiskModel::set_name(Node& node, const std::string& path) const {
   node.name = path.starts_with(hidden_prefix_) ? path.substr(hidden_prefix_.size()) : path;
+}
+
+// The folder may have been replaced at any time by a link to a user's data, or by a mount of them.
+bool DiskModel::is_own_directory() {
+  struct stat status {};
+  if (::lstat(folder_.c_str(), &status) != 0) return true;  // a listing finds it empty
+  const bool is_link = S_ISLNK(status.st_mode);
+  if (!is_link && !is_mount_point(AT_FDCWD, folder_)) return true;
+  note_blind_spot(fmt::format("the folder has become a {}, and {}",
+                              is_link ? "symbolic link" : "mount point", kOnlyOwnFiles));
+  return false;
+}
+
+// What is mounted in the folder stays out of the model, and so out of every image.
+DiskModel::NodePointer DiskModel::open_entry(const Node& directory, const std::string& name,
+                                             mode_t type) {
+  if (!S_ISLNK(type) && is_mount_point(directory.file.get(), name)) {
+    note_blind_spot(
+        fmt::format("{}{} is a mount point, and {}", directory.prefix, name, kOnlyOwnFiles));
+    return nullptr;
+  }
+  const bool has_data = S_ISREG(type) || S_ISDIR(type);
+  return open_node(directory.file.get(), name, O_NOFOLLOW | (has_data ? O_RDONLY : O_PATH));
 }
 
 void DiskModel::list(const NodePointer& directory, const std::string& prefix, Listing& listing) {
@@ -51,8 +78,7 @@ void DiskModel::list(const NodePointer& directory, const std::string& prefix, Li
     if (node != nullptr) {
       node->size_now = static_cast<std::uint64_t>(status.st_size);
     } else {
-      const bool has_data = S_ISREG(status.st_mode) || S_ISDIR(status.st_mode);
-      node = open_node(own, name, O_NOFOLLOW | (has_data ? O_RDONLY : O_PATH));
+      node = open_entry(*directory, name, status.st_mode);
       if (node == nullptr) continue;
     }
     set_name(*node, prefix + name);
@@ -134,8 +160,7 @@ std::optional<std::vector<DiskModel::NameEdit>> DiskModel::look_up_touched() {
     if (node != nullptr && node == old && S_ISDIR(node->type)) continue;
     if ((exists && !S_ISREG(status.st_mode)) || (old != nullptr && !S_ISREG(old->type)))
       return std::nullopt;
-    if (exists && node == nullptr)
-      node = open_node(directory->file.get(), name, O_NOFOLLOW | O_RDONLY);
+    if (exists && node == nullptr) node = open_entry(*directory, name, status.st_mode);
     if (exists && (node == nullptr || !S_ISREG(node->type))) return std::nullopt;
     if (node != nullptr) resizing_.insert(node);
     if (node != old) edits.push_back({directory, name, std::move(node)});

@@ -67,7 +67,7 @@ struct FileCall {
   int signal = 0;
   int ipc_key = 0;
   /// Since the last call that was reported, a signal has ended a thread's wait for the listener.
-  bool follows_interruption = false;
+  bool follows_withdrawal = false;
   bool was_delayed = false;  // the listener has heard of it before
 
   [[nodiscard]] bool opens_to_read() const {

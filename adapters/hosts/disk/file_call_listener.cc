@@ -139,7 +139,7 @@ int FileCallListener::answer_delayed() {
     if (left.count() > 0) return static_cast<int>(left.count());
     auto [id, call] = std::move(delayed_.extract(delayed_.begin()).mapped());
     call.was_delayed = true;
-    call.follows_interruption = false;
+    call.follows_withdrawal = false;
     if (::ioctl(listener_.get(), SECCOMP_IOCTL_NOTIF_ID_VALID, &id) == 0) {
       answer(id, call);
     } else if (!ignores_signals_once_received_) {
@@ -154,7 +154,7 @@ void FileCallListener::receive_one() {
   if (::ioctl(listener_.get(), SECCOMP_IOCTL_NOTIF_RECV, &notification) != 0) return;
   FileCall call = file_call_of(notification);
   // The kernel numbers notifications in order, and drops those that a signal withdraws.
-  call.follows_interruption = next_id_ && *next_id_ != notification.id;
+  call.follows_withdrawal = next_id_ && *next_id_ != notification.id;
   next_id_ = notification.id + 1;
   answer(notification.id, call);
 }

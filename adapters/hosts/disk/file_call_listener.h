@@ -59,7 +59,7 @@ class FileCallListener {
   /// processes that it starts, and all their descendants, are watched and cannot gain privileges.
   void launch(const std::function<void()>& job);
 
-  /// Makes a call that does nothing, so that the handler hears of the interruptions so far. False
+  /// Makes a call that does nothing, so that the handler hears of the withdrawn calls so far. False
   /// if the listener cannot let a call run, as before Linux 5.5.
   bool probe();
   /// Whether a call that the handler has heard of always gets its reply, as from Linux 5.19 on.

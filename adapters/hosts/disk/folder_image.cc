@@ -8,10 +8,10 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <filesystem>
 #include <system_error>
 
 #include "harness/support/files/file_descriptor.h"
+#include "harness/support/files/removal.h"
 
 namespace causalcheck {
 namespace {
@@ -91,28 +91,10 @@ Result<void> FolderImage::write_to(const std::string& folder) const {
   return {};
 }
 
-Result<void> empty_folder(const std::string& folder) {
-  namespace fs = std::filesystem;
-  std::error_code error;
-  std::vector<fs::path> inside;
-  for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
-    inside.push_back(at->path());
-  }
-  for (const fs::path& path : inside) {
-    if (::unlink(path.c_str()) == 0) continue;
-    if (!error && fs::is_directory(fs::symlink_status(path, error))) {
-      fs::permissions(path, fs::perms::owner_all, fs::perm_options::add, error);
-      if (const Result<void> emptied = empty_folder(path); emptied.has_error()) return emptied;
-    }
-    if (!error) fs::remove(path, error);
-  }
-  if (error) return cannot_write(folder, error);
-  return {};
-}
-
 Result<void> fill_folder(const std::string& folder, const FolderImage& image) {
-  const Result<void> emptied = empty_folder(folder);
-  return emptied.has_error() ? emptied : image.write_to(folder);
+  const Attempt<void> emptied = empty_folder(folder);
+  if (!emptied) return Error(ErrorCode::kUnavailable, emptied.error().text);
+  return image.write_to(folder);
 }
 
 }  // namespace causalcheck

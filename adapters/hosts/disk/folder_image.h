@@ -38,9 +38,8 @@ struct FolderImage {
   [[nodiscard]] Result<void> export_to(const std::string& folder) const;
 };
 
-/// Removes everything in `folder`, and follows no symbolic link. Errors: kUnavailable.
-[[nodiscard]] Result<void> empty_folder(const std::string& folder);
-/// Replaces everything in `folder` by `image`. Errors: kUnavailable.
+/// Replaces everything in `folder` by `image`.
+/// Errors: kUnavailable, also where `empty_folder` meets a mount or a link.
 [[nodiscard]] Result<void> fill_folder(const std::string& folder, const FolderImage& image);
 
 }  // namespace causalcheck

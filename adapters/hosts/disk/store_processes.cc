@@ -21,7 +21,20 @@
 namespace causalcheck {
 namespace {
 
-constexpr int kExitWaitMilliseconds = 30'000;
+constexpr std::chrono::seconds kKillWait{30};
+
+std::uint64_t bit_of_signal(int signal) {
+  return std::uint64_t{1} << static_cast<unsigned>(signal - 1);
+}
+
+bool await_process_exit(const FileDescriptor& process, std::chrono::milliseconds limit) {
+  pollfd exit{process.get(), POLLIN, 0};
+  int ready = 0;
+  do {
+    ready = ::poll(&exit, 1, static_cast<int>(limit.count()));
+  } while (ready < 0 && errno == EINTR);
+  return ready > 0;
+}
 
 /// Whether a healthy process can receive `signal` during a file call. The others end it, or are
 /// raised by the thread's own instruction or call.
@@ -112,12 +125,7 @@ Result<void> StoreProcesses::end() {
     ::syscall(SYS_pidfd_send_signal, process.get(), SIGKILL, nullptr, 0);
   }
   for (const auto& [id, process] : processes_) {
-    pollfd exit{process.get(), POLLIN, 0};
-    int ready = 0;
-    do {
-      ready = ::poll(&exit, 1, kExitWaitMilliseconds);
-    } while (ready < 0 && errno == EINTR);
-    if (ready > 0) continue;
+    if (await_process_exit(process, kKillWait)) continue;
     return Error(ErrorCode::kUnavailable, fmt::format("process {} outlives SIGKILL", id));
   }
   *this = {};
@@ -126,7 +134,7 @@ Result<void> StoreProcesses::end() {
 
 void StoreProcesses::note_handler(const FileCall& call) {
   if (!can_interrupt(call.signal)) return;
-  const Signals bit = Signals{1} << static_cast<unsigned>(call.signal - 1);
+  const Signals bit = bit_of_signal(call.signal);
   const TracedThread thread(call.thread);
   const bool interrupts = thread.is_interrupting_handler(call.address);
   if (!interrupts && (inheritable_ & bit) == 0) return;
@@ -141,6 +149,23 @@ void StoreProcesses::note_handler(const FileCall& call) {
 bool StoreProcesses::can_be_interrupted() const {
   return std::ranges::any_of(interrupting_, [this](const auto& one) {
     return one.second != 0 && processes_.contains(one.first);
+  });
+}
+
+bool StoreProcesses::would_be_interrupted() const {
+  return std::ranges::any_of(threads_, [this](pid_t thread) {
+    const std::optional<TracedThread::Process> process = TracedThread(thread).process();
+    const auto signals = process ? interrupting_.find(process->id) : interrupting_.end();
+    return signals != interrupting_.end() &&
+           (signals->second & (process->pending_signals | bit_of_signal(SIGCONT))) != 0;
+  });
+}
+
+bool StoreProcesses::await_exit_of_interruptible(std::chrono::milliseconds limit) const {
+  return std::ranges::all_of(interrupting_, [&](const auto& one) {
+    const auto process = processes_.find(one.first);
+    return one.second == 0 || process == processes_.end() ||
+           await_process_exit(process->second, limit);
   });
 }
 

@@ -2,6 +2,7 @@
 
 #include <sys/types.h>
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -35,6 +36,10 @@ class StoreProcesses {
   void note_handler(const FileCall& call);
   /// Whether one of them handles a signal without SA_RESTART, so that a call can fail with EINTR.
   [[nodiscard]] bool can_be_interrupted() const;
+  /// Whether such a handler would run in one of them as soon as it got SIGCONT.
+  [[nodiscard]] bool would_be_interrupted() const;
+  /// Whether all those with such a handler exit. It waits up to `limit` for each.
+  [[nodiscard]] bool await_exit_of_interruptible(std::chrono::milliseconds limit) const;
 
  private:
   using Signals = std::uint64_t;  // signal N is bit N - 1, as in /proc

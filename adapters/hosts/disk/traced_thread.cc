@@ -130,6 +130,9 @@ std::optional<TracedThread::Process> TracedThread::process() const {
     const auto value = [&line] { return line.substr(line.find(':') + 1); };
     if (line.starts_with("Tgid:")) process = Process{.id = std::stoi(value())};
     if (line.starts_with("PPid:") && process) process->parent = std::stoi(value());
+    if ((line.starts_with("SigPnd:") || line.starts_with("ShdPnd:")) && process) {
+      process->pending_signals |= std::stoull(value(), nullptr, kHexadecimal);
+    }
     if (line.starts_with("SigCgt:") && process) {
       process->caught_signals = std::stoull(value(), nullptr, kHexadecimal);
     }

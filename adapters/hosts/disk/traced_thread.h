@@ -22,7 +22,8 @@ class TracedThread {
   struct Process {
     pid_t id = 0;
     pid_t parent = 0;
-    std::uint64_t caught_signals = 0;  // signal N is bit N - 1
+    std::uint64_t caught_signals = 0;   // signal N is bit N - 1
+    std::uint64_t pending_signals = 0;  // for the process or for this thread
   };
   struct OpenFile {
     std::uint64_t position = 0;

@@ -92,12 +92,29 @@ void WatchedCalls::note_interruption() {
   disk->sync_everything();
 }
 
+void WatchedCalls::find_withdrawn_calls(std::unique_lock<std::mutex>& lock) const {
+  if (is_frozen || !processes.can_be_interrupted()) return;
+  FileCallListener* const current = listener;
+  lock.unlock();
+  current->probe();
+  lock.lock();
+}
+
+// Any signal withdraws a call, but only a handler makes it fail. After a stop it starts again, and
+// a thread that is killed, by us or by the exit of its process, never returns.
+void WatchedCalls::note_withdrawn_call() {
+  constexpr std::chrono::milliseconds kExitWait{500};
+  if (own_signals > 0) has_stopped_calls = true;
+  if (own_signals > 0 || is_frozen || !processes.can_be_interrupted()) return;
+  // A store may also exit because of an interruption, so only an exit that we have caused counts.
+  const bool may_exit = has_failed_call || was_asked_to_exit;
+  if (may_exit && !was_interrupted && processes.await_exit_of_interruptible(kExitWait)) return;
+  note_interruption();
+}
+
 WatchedCalls::Reply WatchedCalls::on_call(const FileCall& call, bool watches_reads) {
   const std::lock_guard lock(mutex);
-  // Killing a thread ends its wait too.
-  if (call.follows_interruption && !is_frozen && processes.can_be_interrupted()) {
-    note_interruption();
-  }
+  if (call.follows_withdrawal) note_withdrawn_call();
   if (const std::optional<Reply> reply = boot.on_call(call)) return *reply;
   if (call.kind == Kind::kDescribeFileSystem || call.kind == Kind::kGetIpcObject ||
       (call.opens_to_read() && !watches_reads)) {

@@ -35,6 +35,10 @@ class WatchedCalls {
   [[nodiscard]] Result<void> end_processes();
   /// Everything in the folder is durable from here on.
   void start_over();
+  /// Learns of the calls that signals have withdrawn so far. It releases `lock` of `mutex`
+  /// meanwhile.
+  void find_withdrawn_calls(std::unique_lock<std::mutex>& lock) const;
+  void note_interruption();
 
   /// A synchronous write that was held. Its bytes have reached the page cache, and not the disk.
   struct HeldWrite {
@@ -57,6 +61,9 @@ class WatchedCalls {
   bool keeps_page_cache = false;
   bool has_unwatched = false;  // processes
   bool was_interrupted = false;
+  int own_signals = 0;             // that are being delivered now
+  bool has_stopped_calls = false;  // our stop has withdrawn them
+  bool was_asked_to_exit = false;
   bool writes_synchronously = false;
   bool awaits_synchronous_write = false;
   StoreProcesses processes{};
@@ -80,7 +87,7 @@ class WatchedCalls {
   using Reply = FileCallListener::Reply;
   using Kind = FileCall::Kind;
 
-  void note_interruption();
+  void note_withdrawn_call();
   [[nodiscard]] Reply on_call(const FileCall& call, bool watches_reads);
   [[nodiscard]] Reply on_path(const FileCall& call);
   [[nodiscard]] Reply on_descriptor(const FileCall& call);

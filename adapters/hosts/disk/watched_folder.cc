@@ -64,6 +64,27 @@ bool WatchedFolder::may_interrupt_calls() const {
   return impl_->processes.can_be_interrupted();
 }
 
+void WatchedFolder::send(OwnSignal signal, const std::function<void()>& deliver) {
+  std::unique_lock lock(impl_->mutex);
+  impl_->find_withdrawn_calls(lock);
+  // The handler of a signal that came during the stop makes a withdrawn call fail after all.
+  if (signal == OwnSignal::kContinue) {
+    if (std::exchange(impl_->has_stopped_calls, false) && impl_->processes.would_be_interrupted())
+      impl_->note_interruption();
+    lock.unlock();
+    return deliver();
+  }
+  ++impl_->own_signals;
+  lock.unlock();
+  deliver();
+  lock.lock();
+  impl_->find_withdrawn_calls(lock);
+  --impl_->own_signals;
+  if (signal == OwnSignal::kStop) return;
+  impl_->has_stopped_calls = false;
+  impl_->was_asked_to_exit = signal == OwnSignal::kTerminate;
+}
+
 void WatchedFolder::watch_launches(bool watches) {
   const std::lock_guard lock(impl_->mutex);
   impl_->watches_launches = watches;
@@ -199,7 +220,8 @@ std::optional<std::string> WatchedFolder::disarm() {
 }
 
 void WatchedFolder::freeze() {
-  const std::lock_guard lock(impl_->mutex);
+  std::unique_lock lock(impl_->mutex);
+  impl_->find_withdrawn_calls(lock);
   impl_->is_frozen = true;
 }
 
@@ -215,11 +237,7 @@ bool WatchedFolder::hold_synchronous_write(std::chrono::nanoseconds limit) {
 Result<std::string> WatchedFolder::lose_power(const PowerCut& cut, Datum* account) {
   if (impl_->listener == nullptr) return Error(ErrorCode::kUnavailable, impl_->why_unwatched);
   std::unique_lock lock(impl_->mutex);
-  if (impl_->processes.can_be_interrupted()) {
-    lock.unlock();
-    impl_->listener->probe();  // the last sync may have been interrupted
-    lock.lock();
-  }
+  impl_->find_withdrawn_calls(lock);  // the last sync may have been interrupted
   if (const Result<void> ended = impl_->end_processes(); ended.has_error()) return ended.error();
   std::vector<std::string> losses;
   const FolderImage left = impl_->disk->after(cut, losses);
@@ -272,7 +290,7 @@ Result<void> WatchedFolder::keep_everything() {
 Result<void> WatchedFolder::clear(const std::string& directory) {
   const std::lock_guard lock(impl_->mutex);
   if (const Result<void> ended = impl_->end_processes(); ended.has_error()) return ended;
-  if (const Result<void> emptied = empty_folder(impl_->path); emptied.has_error()) return emptied;
+  if (const Result<void> emptied = fill_folder(impl_->path, {}); !emptied) return emptied;
   FolderImage fresh;
   if (!directory.empty()) fresh.items.push_back({directory, FolderImage::Kind::kDirectory});
   if (const Result<void> made = fresh.export_to(impl_->path); made.has_error()) return made;
@@ -294,11 +312,7 @@ std::optional<std::string> WatchedFolder::blind_spot() const {
 
 std::optional<std::string> WatchedFolder::interruption() const {
   std::unique_lock lock(impl_->mutex);
-  if (!impl_->was_interrupted && impl_->processes.can_be_interrupted()) {
-    lock.unlock();
-    impl_->listener->probe();
-    lock.lock();
-  }
+  impl_->find_withdrawn_calls(lock);
   if (!impl_->was_interrupted) return std::nullopt;
   return "a signal interrupted a file call while CausalCheck watched it, so the store may have "
          "failed on an EINTR that a local disk never gives; install its signal handlers with "

@@ -27,6 +27,9 @@ struct KillPoint {
   bool tears = false;
 };
 
+/// SIGSTOP, SIGCONT, SIGTERM or SIGKILL, which CausalCheck itself sends to a store.
+enum class OwnSignal : std::uint8_t { kStop, kContinue, kTerminate, kKill };
+
 /// A folder that can lose its power, without root, whichever program keeps its files in it.
 ///
 ///     folder->launch([&] { start_the_server(); });
@@ -60,6 +63,9 @@ class WatchedFolder {
   [[nodiscard]] bool watches_launches() const;
   /// Whether a watched process has a signal handler that could make a file call fail with EINTR.
   [[nodiscard]] bool may_interrupt_calls() const;
+  /// Runs `deliver`, which sends `signal` to the processes, and for kStop and kKill awaits its
+  /// effect. That ends their waits in file calls too, but is no `interruption`.
+  void send(OwnSignal signal, const std::function<void()>& deliver);
   /// Whether the reads of later launches can fail too. That slows them down.
   void watch_reads(bool watches);
   /// Whether io_uring and kernel AIO fail with ENOSYS, as they do by default, so that programs fall

@@ -4,7 +4,6 @@
 
 #include <chrono>
 #include <csignal>
-#include <filesystem>
 #include <system_error>
 #include <utility>
 
@@ -19,6 +18,7 @@
 #include "harness/store/simulated.h"
 #include "harness/support/files/files.h"
 #include "harness/support/files/folders.h"
+#include "harness/support/files/removal.h"
 #include "harness/support/files/temporary_folder.h"
 #include "harness/support/scope_end.h"
 
@@ -87,7 +87,7 @@ Result<std::unique_ptr<WatchedFolder>> watch_folder_of(ExecChannel& channel) {
   }
   channel.stop();  // it is not watched, so it has to end its helpers itself
   const std::string& home = channel.setup().home->path();
-  if (const Result<void> emptied = empty_folder(home); !emptied) return emptied.error();
+  if (const Result<void> emptied = fill_folder(home, {}); !emptied) return emptied.error();
   return WatchedFolder::make(home + kWatchedName, std::string(kDataName) + '/');
 }
 
@@ -166,7 +166,7 @@ Result<void> FolderCuts::begin_run(const RunInfo& run) {
 
 void FolderCuts::take_down() {
   gate_.close();
-  process_.kill();
+  folder_->send(OwnSignal::kKill, [this] { process_.kill(); });
   if (!folder_->watches_launches()) process_.await_end_of_output();
 }
 
@@ -468,8 +468,7 @@ Datum FolderCuts::power_losses() const {
 
 Attempt<void> FolderCuts::save_folders(const std::string& artifact) const {
   const std::string place = artifact + "/folders";
-  std::error_code ignored;
-  std::filesystem::remove_all(place, ignored);  // of an earlier run
+  if (Attempt<void> removed = remove_tree(place); !removed) return removed;  // of an earlier run
   for (const KeptFolder& kept : kept_) {
     // An upload of loose files may refuse their names, and loses hidden ones, links and modes.
     Attempt<void> done = make_folders(place);

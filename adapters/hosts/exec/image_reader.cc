@@ -107,7 +107,7 @@ Result<void> ImageReader::stop() {
 
 Result<void> ImageReader::start() {
   Result<void> ready = stop();
-  if (ready.has_value()) ready = empty_folder(parent_);
+  if (ready.has_value()) ready = fill_folder(parent_, {});
   if (ready.has_value())
     ready = FolderImage{{{kDataName, FolderImage::Kind::kDirectory}}}.export_to(parent_);
   if (ready.has_error()) return ready;

@@ -13,6 +13,7 @@
 #include <system_error>
 #include <utility>
 
+#include "harness/support/files/removal.h"
 #include "harness/support/text/shell_word.h"
 
 namespace causalcheck {
@@ -165,11 +166,8 @@ Result<void> PostgresServers::launch_standby(Member& member) {
   Member& primary = members_[primary_];
   // Where it copies from is where it streams from.
   const Endpoint& there = set_.links->between(index_of(member), primary_);
-  std::error_code ignored;  // what is in the way stops pg_basebackup, which says so
   // Its folder stays: on a disk of its own the server could not make it.
-  for (fs::directory_iterator entry(member.data, ignored), end; entry != end; ++entry) {
-    fs::remove_all(entry->path(), ignored);
-  }
+  static_cast<void>(empty_folder(member.data));  // pg_basebackup says what is in the way
   const Result<void> up =
       launch(member, fmt::format("{}/pg_basebackup -h {} -p {} -U {} -D {} -R --no-sync -c fast "
                                  "-X stream",

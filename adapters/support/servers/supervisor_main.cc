@@ -44,13 +44,13 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
-#include <filesystem>
 #include <string>
 #include <string_view>
 #include <system_error>
 #include <vector>
 
 #include "adapters/support/servers/process_tree.h"
+#include "harness/support/files/removal.h"
 
 namespace {
 
@@ -115,12 +115,6 @@ std::string mounted_on(const std::string& path) {
   return source;
 }
 
-bool is_mounted_below(const std::string& path) {
-  const std::vector<Mount> mounts = all_mounts();
-  return std::any_of(mounts.begin(), mounts.end(),
-                     [&](const Mount& mount) { return mount.place.starts_with(path + "/"); });
-}
-
 /// A loop device that does not detach by itself with its mount is detached.
 void detach(const std::string& device) {
   if (!device.starts_with("/dev/loop")) return;
@@ -161,8 +155,7 @@ bool is_still_there(const Folder& folder) {
 void remove(const Folder& folder) {
   for (int tries = 0; is_still_there(folder) && tries < kInUseTries; ++tries) {
     if (tries > 0) ::poll(nullptr, 0, kInUsePauseMs);
-    std::error_code ignored;  // somebody may just be writing there
-    if (!is_mounted_below(folder.path)) std::filesystem::remove_all(folder.path, ignored);
+    static_cast<void>(causalcheck::remove_tree(folder.path));  // somebody may just be writing there
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -10,6 +11,8 @@
 #include <filesystem>
 #include <system_error>
 #include <utility>
+
+#include "harness/support/files/removal.h"
 
 namespace causalcheck {
 namespace {
@@ -56,17 +59,22 @@ bool is_folder_of(uid_t owner, const std::string& path) {
 
 // The lock goes last: what is left when this is killed, too, can be told to have no owner.
 void remove_folder(const std::string& folder) {
-  std::error_code error;  // nobody is left to hear of it
-  fs::remove_all(folder, error);
-  if (!error) ::unlink(lock_of(folder).c_str());
+  if (remove_tree(folder)) ::unlink(lock_of(folder).c_str());  // nobody is left to hear of an error
+}
+
+// The lock of a folder is an empty file, whose name `pattern_in` has made.
+bool is_lock(const fs::directory_entry& entry) {
+  const std::string pattern = fmt::format("{}*-??????{}", kNameBegins, kLockEnds);
+  std::error_code gone;
+  return ::fnmatch(pattern.c_str(), entry.path().filename().c_str(), 0) == 0 &&
+         entry.file_size(gone) == 0;
 }
 
 void remove_abandoned(const fs::path& place, uid_t owner) {
   std::error_code error;
   for (fs::directory_iterator at(place, error), end; !error && at != end; at.increment(error)) {
+    if (!is_lock(*at)) continue;
     const std::string path = at->path().string();
-    if (!at->path().filename().string().starts_with(kNameBegins)) continue;
-    if (!path.ends_with(kLockEnds)) continue;
     const FileDescriptor lock(::open(path.c_str(), O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
     if (!lock.is_open() || owner_of(lock) != owner || take(lock) != Lock::kTaken) continue;
     const std::string folder = path.substr(0, path.size() - kLockEnds.size());
