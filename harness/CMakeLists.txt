@@ -384,10 +384,12 @@ causalcheck_add_library(
     store/table/watched_store.cc store/table/watched_store.h
 
     support/current_exception.cc support/current_exception.h
+    support/given_variables.cc support/given_variables.h
     support/machine_limits.cc support/machine_limits.h
     support/refusal.h
     support/result.cc support/result.h
     support/scope_end.h
+    support/secret_pieces.cc support/secret_pieces.h
     support/secrets.cc support/secrets.h
     support/version.cc support/version.h
     support/files/byte_input.cc support/files/byte_input.h

@@ -22,6 +22,7 @@
 #include "harness/support/files/file_name.h"
 #include "harness/support/files/files.h"
 #include "harness/support/files/folders.h"
+#include "harness/support/secret_pieces.h"
 #include "harness/support/secrets.h"
 #include "harness/workload/plan/plan_file.h"
 #include "harness/workload/plan/variety.h"
@@ -48,7 +49,10 @@ Attempt<std::string> end_of_log(const std::filesystem::path& path) {
   file.seekg(std::max<std::streamoff>(0, size - kMax));
   std::string text{std::istreambuf_iterator<char>(file), {}};
   if (size > kMax) {
-    text.insert(0, fmt::format("[{} bytes left out]\n", size - kMax));
+    const std::size_t secret = rest_of_cut_secret(text);
+    text.replace(
+        0, secret,
+        fmt::format("[{} bytes left out]\n", static_cast<std::size_t>(size - kMax) + secret));
   }
   return text;
 }
@@ -231,7 +235,7 @@ std::optional<Replays> read_replays(const std::string& folder) {
 void remove_artifact(const std::string& folder) {
   namespace fs = std::filesystem;
   std::error_code ignored;
-  if (!fs::is_directory(folder, ignored)) return;
+  if (!fs::is_directory(fs::symlink_status(folder, ignored))) return;
   for (const char* const file :
        {kReportFile, kHistoryFile, kPlanFile, kPageFile, kReplaysFile, kRunFactsFile, kStepsFile,
         kMessagesFile, kNodeTestFile, kPythonTestFile, kCppTestFile}) {

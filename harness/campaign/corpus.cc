@@ -27,6 +27,7 @@
 #include "harness/support/files/file_name.h"
 #include "harness/support/files/files.h"
 #include "harness/support/files/folders.h"
+#include "harness/support/given_variables.h"
 #include "harness/support/secrets.h"
 #include "harness/support/text/hex_hash.h"
 #include "harness/workload/plan/plan_file.h"
@@ -220,6 +221,7 @@ class ScopedEnvironment {
   Attempt<void> set(const Environment& saved, const Environment& campaign) {
     for (const auto& [name, value] : saved) {
       if (campaign.contains(name) && campaign.at(name) == value) continue;
+      note_given_variable(name);
       const Result<std::string> whole = reveal_secrets(value);
       if (!whole) return Refusal::because(whole.error().text);
       const char* const now = std::getenv(name.c_str());

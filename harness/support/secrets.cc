@@ -12,6 +12,7 @@
 #include <mutex>
 #include <optional>
 #include <set>
+#include <sstream>
 #include <vector>
 
 namespace causalcheck {
@@ -82,6 +83,14 @@ bool names_secret(std::string_view name) {
   std::erase_if(lower, [](char c) { return c == '_' || c == '-' || c == '.'; });
   return std::any_of(kEndings.begin(), kEndings.end(),
                      [&](std::string_view ending) { return lower.ends_with(ending); });
+}
+
+/// The same for an environment variable. It may have a number, as DB_PASSWORD_2 does.
+bool names_secret_variable(std::string_view name) {
+  if (names_secret(name)) return true;
+  const std::string_view stem = name.substr(0, name.find_last_not_of("0123456789_") + 1);
+  return stem == "SSHPASS" || stem.ends_with("SIGNING_KEY") || stem.ends_with("ENCRYPTION_KEY") ||
+         stem.ends_with("MASTER_KEY") || stem.ends_with("SSH_KEY") || names_secret(stem);
 }
 
 /// Whether `value` gives nothing away: a switch, or what the shell replaces by the real value.
@@ -459,8 +468,19 @@ std::vector<std::string> secrets_for(std::optional<std::string_view> text) {
     const std::size_t equals = variable.find('=');
     const std::string_view value = variable.substr(equals + 1);
     if (value.size() < kScrubbedLengthLeast) continue;
-    if (text && text->find(value) == std::string_view::npos) continue;  // the quicker test
-    if (names_secret(variable.substr(0, equals)) && !is_harmless(value)) known.emplace_back(value);
+    const bool has_lines = value.find('\n') != std::string_view::npos;
+    if (text && !has_lines && text->find(value) == std::string_view::npos) continue;  // a shortcut
+    if (names_secret_variable(variable.substr(0, equals)) && !is_harmless(value))
+      known.emplace_back(value);
+  }
+  for (std::size_t i = 0, count = known.size(); i < count; ++i) {
+    if (known[i].find('\n') == std::string::npos) continue;
+    // A program may indent the lines, prefix them or escape their ends, and we may keep only some.
+    std::istringstream lines(known[i]);
+    for (std::string line; std::getline(lines >> std::ws, line);) {
+      line.erase(line.find_last_not_of(kBlanks) + 1);
+      if (!is_harmless(line)) known.push_back(line);
+    }
   }
   // One secret may be part of another.
   std::sort(known.begin(), known.end(),
@@ -472,6 +492,11 @@ std::vector<std::string> secrets_for(std::optional<std::string_view> text) {
 }  // namespace
 
 std::vector<std::string> known_secrets() { return secrets_for(std::nullopt); }
+
+void learn_secret(std::string secret) {
+  const std::lock_guard lock(vault().mutex);
+  vault().of_scripts.insert(std::move(secret));
+}
 
 void learn_secrets(std::string_view script) {
   for (const std::string& text : {std::string(script), without_escapes(script)}) {
@@ -500,7 +525,7 @@ std::string hide_secrets(std::string_view spec) {
 
 std::string hide_variable(std::string_view name, std::string_view value) {
   const std::string stem = fmt::format("{}_{}", kSecretVariable, name);
-  if (!names_secret(name)) return with_placeholders(value, stem, true);
+  if (!names_secret_variable(name)) return with_placeholders(value, stem, true);
   // No shell reads this value, so a $ in front of it refers to nothing.
   const bool is_switch = !value.starts_with('$') && !value.starts_with('`') && is_harmless(value);
   if (is_switch || value.starts_with(kPlaceholderStart)) return std::string(value);

@@ -32,10 +32,14 @@ namespace causalcheck {
 /// also be in configuration text or SQL that the script passes on.
 void learn_secrets(std::string_view script);
 
-/// Such a script with *** for its secrets.
+/// The same for one secret.
+void learn_secret(std::string secret);
+
+/// A shell script with *** for its secrets.
 [[nodiscard]] std::string scrub_script(std::string_view script);
 
-/// The secrets that this process knows or has in its environment, the longest first.
+/// The secrets that this process knows or has in its environment, the longest first. Each line of a
+/// secret counts as one too.
 [[nodiscard]] std::vector<std::string> known_secrets();
 
 /// For output of other programs: `text` with *** for every secret that this process knows or has in

@@ -3,6 +3,7 @@
 import os
 
 from tests.cluster.toy import QUICK, TOY, ClusterTest
+from tests.users_folder import WITH_MOUNTS, UsersFolder
 
 ONE_RUN = f"--seed 1 --events 30 {QUICK}"
 
@@ -39,6 +40,14 @@ class Limits(ClusterTest):
         self.sh("truncate -s 3G large.json")
         for name in ("large.json", "/dev/zero"):
             self.assertIn("larger than 1 MiB", self.sh(f"causalcheck fuzz cluster:{name}", 3))
+
+    def test_a_nul_cuts_no_command(self) -> None:
+        cut = "touch ran\0-not"
+        for members in {"start": cut}, {"start": ["true", "true", cut]}, {"init": cut}, {"roles": {"proxy": {"port": 1, "start": cut}}}:
+            self.assertRegex(self.sh(f"causalcheck fuzz {self.toy(**members)}", 3), r"toy.json, line \d+: in .*\\u0000 after 9 bytes; remove it")
+        for user in "root\0-not", "u" * 1000:
+            self.assertIn('"user" must be the name of a user', self.sh(f"causalcheck fuzz {self.toy(user=user)}", 3))
+        self.assertFalse((self.folder / "ran").exists())
 
     def test_nested_lists_within_the_limit_are_expanded(self) -> None:
         said = self.sh(f"causalcheck fuzz {self.toy(setup='echo {all:{all:{all:{number}}}}; false')}", 4)
@@ -78,6 +87,17 @@ class PowerLoss(ClusterTest):
                 result = self.result(f"fuzz {toy} --faults power-loss --runs 3 {ONE_RUN} --env TOY=no-fsync", 2)
                 self.assertIn(evidence, result["why"])
                 self.assertIn("n1 runs as user", self.read(result["unknown_artifacts"][0] + "/servers/n1.log"))
+
+    def test_a_folder_that_is_mounted_or_linked_there_is_not_rebuilt(self) -> None:
+        mine = UsersFolder(self)
+        for members, why in (
+            ({"setup": "sh attach {data}"}, "deep/mount is a mount point"),
+            ({"start": "test -L {data} || (rmdir {data}; ln -s $PWD/mine {data}); " + TOY["start"]}, "the folder has become a symbolic link"),
+        ):
+            with self.subTest(why):
+                said = self.sh(f"{WITH_MOUNTS} causalcheck fuzz {self.toy(nodes=1, **members)} --faults power-loss --runs 3 {ONE_RUN} --env TOY=no-fsync", 2)
+                self.assertIn("a power loss could not be simulated: " + why, said)
+                mine.expect_unchanged()
 
     def test_data_in_place_holds(self) -> None:
         toy = self.toy(nodes=1, start="export ACCESS_LOG={data}.access; " + TOY["start"])

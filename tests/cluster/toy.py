@@ -2,6 +2,7 @@
 
 import json
 import os
+import platform
 import shutil
 from typing import Any
 
@@ -13,6 +14,7 @@ TOY = {
     "adapter": "PYTHONPATH=. python3 -B toy_adapter.py",
 }
 QUICK = f"--vary none {FIND_ONLY}"
+FEW_CALLS = "--vary none --events 240"
 
 
 class ClusterTest(ProgramTest):
@@ -30,3 +32,15 @@ class ClusterTest(ProgramTest):
 
     def needs_namespaces(self) -> None:
         self.needs(os.system("unshare -Urn ip link add type veth 2>/dev/null") == 0, "user namespace with veth")
+
+
+class VirtualTimeTest(ClusterTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.needs(platform.machine() == "x86_64" and os.system("unshare -Urpfm --mount-proc true 2>/dev/null") == 0, "user namespaces on x86-64")
+
+    def table(self, **members: object) -> str:
+        return self.toy(**{"nodes": 1, "adapter": "PYTHONPATH=. python3 -B toy_table.py", "simulate": True, **members})
+
+    def fuzz(self, backend: str, flags: str, code: int = 0) -> str:
+        return self.sh(f"causalcheck fuzz {backend} {FEW_CALLS} {flags}", code)

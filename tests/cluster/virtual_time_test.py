@@ -2,29 +2,14 @@
 
 import json
 import os
-import platform
 import shutil
 import signal
 import socket
 import subprocess
 from pathlib import Path
 
-from tests.cluster.toy import HERE, TOY, ClusterTest
+from tests.cluster.toy import FEW_CALLS, HERE, TOY, VirtualTimeTest
 from tests.program import FIND_ONLY, SOURCE
-
-FEW_CALLS = "--vary none --events 240"
-
-
-class VirtualTimeTest(ClusterTest):
-    def setUp(self) -> None:
-        super().setUp()
-        self.needs(platform.machine() == "x86_64" and os.system("unshare -Urpfm --mount-proc true 2>/dev/null") == 0, "user namespaces on x86-64")
-
-    def table(self, **members: object) -> str:
-        return self.toy(**{"nodes": 1, "adapter": "PYTHONPATH=. python3 -B toy_table.py", "simulate": True, **members})
-
-    def fuzz(self, backend: str, flags: str, code: int = 0) -> str:
-        return self.sh(f"causalcheck fuzz {backend} {FEW_CALLS} {flags}", code)
 
 
 class Replays(VirtualTimeTest):

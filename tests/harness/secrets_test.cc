@@ -5,6 +5,9 @@
 #include <cstdlib>
 #include <string>
 #include <utility>
+#include <vector>
+
+#include "harness/support/secret_pieces.h"
 
 namespace causalcheck {
 namespace {
@@ -98,6 +101,17 @@ TEST(Secrets, OfAScriptAreScrubbedWhereverTheyAppear) {
     EXPECT_EQ(scrub_secrets("got " + password), "got ***") << script;
     EXPECT_EQ(scrub_script(script).find(password), std::string::npos) << script;
   }
+}
+
+TEST(Secrets, OfSeveralLinesAreScrubbedInPieces) {
+  ::setenv("SOME_SIGNING_KEY_2", "first-of-three\r\n  second-of-three\nq\n", 1);
+  EXPECT_EQ(scrub_secrets("10:00 second-of-three"), "10:00 ***");
+  EXPECT_EQ(scrub_secrets(R"("first-of-three\r\n  second-of-three")"), R"("***\r\n  ***")");
+  EXPECT_EQ(scrub_across_lines({"a: first-of-three\r", "  second-of-three", "q", "", "q"}),
+            std::vector<std::string>({"a: ***", "***", "***", "", "q"}));
+  EXPECT_EQ(rest_of_cut_secret("nd-of-three, and more"), 11U);
+  EXPECT_EQ(rest_of_cut_secret("nd-of-it"), 0U);
+  ::unsetenv("SOME_SIGNING_KEY_2");
 }
 
 TEST(Secrets, OtherScriptsAndProseStay) {

@@ -10,8 +10,10 @@ causalcheck_add_adapter(
     cluster_nodes.cc cluster_nodes.h
     cluster_outages.cc
     guest_messages.cc guest_messages.h
+    named_inputs.cc named_inputs.h
     namespace_network.cc namespace_network.h
     plain_path.cc plain_path.h
+    private_hash.cc private_hash.h
     run_to_exit.cc run_to_exit.h
     same_program_codec.h
     simulated_cluster.cc simulated_cluster.h

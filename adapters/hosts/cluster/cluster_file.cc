@@ -12,6 +12,8 @@
 #include <utility>
 
 #include "adapters/hosts/cluster/plain_path.h"
+#include "adapters/support/servers/server.h"
+#include "checker/visible.h"
 #include "harness/formats/json/json_document.h"
 #include "harness/formats/json/json_node.h"
 #include "harness/formats/json/json_text.h"
@@ -26,6 +28,7 @@ namespace {
 constexpr std::uint32_t kClusterNodesMax = 9;
 constexpr std::size_t kClusterRolesMax = 3;
 constexpr std::size_t kRoleNameBytesMax = 16;
+constexpr std::size_t kUserBytesMax = 255;
 constexpr std::size_t kClusterFileBytesMax = 1U << 20U;
 // Linux takes 128 KiB for one argument, and the shell gets a command as one.
 constexpr std::size_t kCommandBytesMax = 120U << 10U;
@@ -180,7 +183,7 @@ class ClusterReader {
     member("simulate", false, [this](const JsonNode& node) { file_.simulate = node.flag(); });
     member("survives_disk_loss", false,
            [this](const JsonNode& node) { file_.survives_disk_loss = node.flag(); });
-    member("user", false, [this](const JsonNode& node) { file_.user = node.text(); });
+    member("user", false, [this](const JsonNode& node) { read_user(node); });
     if (!problem_ && file_.leave.empty() != file_.join.empty()) {
       problem_ =
           at(file_.leave.empty() ? "join" : "leave", R"("join" and "leave" need each other)");
@@ -247,6 +250,12 @@ class ClusterReader {
     }
   }
 
+  void read_user(const JsonNode& node) {
+    file_.user = node.text();
+    if (file_.user.size() > kUserBytesMax || visible(file_.user) != file_.user)
+      node.refuse(fmt::format("the name of a user, in up to {} printable bytes", kUserBytesMax));
+  }
+
   void read_roles(const JsonNode& node) {
     if (!node.parsed().is_object() || node.parsed().size() > kClusterRolesMax) {
       return node.refuse(
@@ -278,6 +287,12 @@ class ClusterReader {
     std::string text = node.text();
     if (text.find_first_not_of(' ') == std::string::npos) node.refuse("a shell command");
     try_placeholders(text, of_node);
+    if (const std::size_t at = text.find('\0'); at != std::string::npos) {
+      slip_ = fmt::format(
+          R"(the shell would end the command at the \u0000 after {}; remove it, or let )"
+          R"(printf '\\0' write that byte)",
+          counted(at, "byte"));
+    }
     if (text.size() <= kCommandBytesMax) learn_secrets(text);
     return text;
   }
@@ -333,6 +348,8 @@ void scrub_commands(nlohmann::json& value) {
 }
 
 }  // namespace
+
+bool changes_user(const ClusterFile& file) { return !file.user.empty() && can_change_user(); }
 
 std::vector<NodePlace> places_of(const ClusterFile& file) {
   std::vector<NodePlace> places;

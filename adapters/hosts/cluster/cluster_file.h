@@ -44,7 +44,12 @@ struct ClusterFile {
   bool simulate = false;
   std::string user{};
   std::vector<ClusterRole> roles{};
+  /// No field of the file: TMPDIR for its commands, if that differs from the one of this process.
+  std::optional<std::string> temporary_folder{};
 };
+
+/// Whether the commands of the nodes run as `user`, which takes root.
+[[nodiscard]] bool changes_user(const ClusterFile& file);
 
 /// What the placeholders of one node stand for.
 struct NodePlace {

@@ -66,6 +66,7 @@ void serve_as_cluster_guest() {
   Attempt<ClusterFile> file = read_cluster_file(request->path);
   if (!file) exit_with({.error = file.error().text});
   file->simulate = true;
+  file->temporary_folder = request->temporary_folder;
   ClusterBackend cluster(*std::move(file), request->facts.value_or(ClusterFacts{}));
   if (!request->facts) exit_with(find_facts(cluster));
   run_and_exit(cluster, *request);

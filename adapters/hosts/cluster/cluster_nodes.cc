@@ -133,7 +133,7 @@ Result<std::unique_ptr<ClusterNodes>> ClusterNodes::start(const ClusterFile& fil
     places[i].ip = nodes->network_->ip(i);
     places[i].data = nodes->plain_.path() + '/' + places[i].name;
   }
-  if (!file.user.empty() && can_change_user()) {
+  if (changes_user(file)) {
     std::error_code ignored;  // a server that cannot enter it says so
     std::filesystem::permissions(path, std::filesystem::perms::others_exec,
                                  std::filesystem::perm_options::add, ignored);
@@ -160,17 +160,15 @@ std::string ClusterNodes::expanded(const std::string& line, std::optional<std::s
 
 ServerCommand ClusterNodes::command(std::string name, const std::string& line,
                                     std::optional<std::size_t> node) const {
-  const bool changes_user = node && !file_.user.empty() && can_change_user();
   const std::string as_user =
-      changes_user
+      node && changes_user(file_)
           ? fmt::format(
                 "exec setpriv --reuid={0} --regid=$(id -g {0}) --clear-groups /bin/sh -c {1}",
                 shell_word(file_.user), shell_word(line))
           : line;
-  return {
-      std::move(name),
-      network_->shell(node, fmt::format("cd {} || exit; {}", shell_word(file_.folder), as_user)),
-      set_.folder.path()};
+  std::string script = fmt::format("cd {} || exit; ", shell_word(file_.folder));
+  if (file_.temporary_folder) script += "TMPDIR=" + shell_word(*file_.temporary_folder) + "; ";
+  return {std::move(name), network_->shell(node, script + as_user), set_.folder.path()};
 }
 
 Result<void> ClusterNodes::set_up(std::size_t node) {
@@ -300,9 +298,21 @@ std::optional<std::string> ClusterNodes::died() const {
                      first.last_words());
 }
 
+Result<void> ClusterNodes::pause(std::size_t node) {
+  Result<void> done;
+  data(node).send(OwnSignal::kStop, [&] { done = server(node).pause(); });
+  return done;
+}
+
+Result<void> ClusterNodes::resume(std::size_t node) {
+  Result<void> done;
+  data(node).send(OwnSignal::kContinue, [&] { done = server(node).resume(); });
+  return done;
+}
+
 void ClusterNodes::kill(std::size_t node) {
   const std::lock_guard lock(mutex_);
-  if (!has_exited(node)) server(node).take_down();
+  if (!has_exited(node)) data(node).send(OwnSignal::kKill, [&] { server(node).take_down(); });
 }
 
 bool ClusterNodes::shut_down(std::size_t node, Time grace) {
@@ -311,7 +321,7 @@ bool ClusterNodes::shut_down(std::size_t node, Time grace) {
   const auto until = std::chrono::steady_clock::now() + grace;
   std::unique_lock lock(mutex_);
   if (has_exited(node)) return true;
-  server(node).ask_to_exit();
+  data(node).send(OwnSignal::kTerminate, [&] { server(node).ask_to_exit(); });
   lock.unlock();
   for (int pause_ms = 5; !server(node).processes().empty() && !process_is_interrupted &&
                          std::chrono::steady_clock::now() < until;

@@ -61,8 +61,8 @@ class ClusterNodes {
   [[nodiscard]] std::optional<std::string> find_beside_data(std::string_view text) const;
 
   /// SIGSTOP and SIGCONT. Errors: it does not run.
-  [[nodiscard]] Result<void> pause(std::size_t node) { return server(node).pause(); }
-  [[nodiscard]] Result<void> resume(std::size_t node) { return server(node).resume(); }
+  [[nodiscard]] Result<void> pause(std::size_t node);
+  [[nodiscard]] Result<void> resume(std::size_t node);
   /// SIGKILL. A node that has exited is left so, and stays among the `exits`.
   void kill(std::size_t node);
   /// SIGTERM, and after `grace` SIGKILL. False if that was needed.

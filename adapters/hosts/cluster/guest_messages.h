@@ -23,6 +23,7 @@ struct GuestRequest {
   std::optional<CascadeTimes> times{};
   ThreadsLimits limits{};
   RunLimits asked{};
+  std::optional<std::string> temporary_folder{};  // as in ClusterFile
 };
 
 struct GuestReply {

@@ -3,16 +3,17 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cstdlib>
 #include <filesystem>
 #include <map>
 #include <mutex>
 
-#include "adapters/hosts/cluster/simulation_inputs.h"
 #include "adapters/hosts/virtual_time/kept_inputs.h"
 #include "adapters/hosts/virtual_time/requests.h"
 #include "harness/run/inconclusive.h"
 #include "harness/run/interrupted.h"
 #include "harness/support/files/files.h"
+#include "harness/support/secret_pieces.h"
 #include "harness/support/secrets.h"
 #include "harness/support/text/shell_word.h"
 #include "harness/workload/plan/plan_file.h"
@@ -48,15 +49,21 @@ std::string deviations_text(const virtual_time::SimulatorOutcome& outcome,
 
 /// The folder is resolved, so that it does not matter from where the user has named it.
 SimulatedRequest simulate_cluster(const ClusterFile& file, const std::string& path,
-                                  GuestRequest request, std::uint64_t seed,
-                                  const std::function<bool()>& goes_on) {
+                                  const NamedInputs& named, GuestRequest request,
+                                  std::uint64_t seed, const std::function<bool()>& goes_on) {
   namespace fs = std::filesystem;
   std::error_code gone;
   const fs::path folder = fs::canonical(file.folder, gone);
   request.path = folder / fs::path(path).filename();
-  std::set<std::string> kept{folder, fs::canonical(request.path, gone)};
-  virtual_time::add_paths_in(file.text, kept);
-  return simulate_request(request, seed, std::move(kept), goes_on);
+  if (const char* const own = std::getenv("TMPDIR");
+      own != nullptr && named.variables.contains("TMPDIR"))
+    request.temporary_folder = own;
+  virtual_time::SimulatorOptions options{.seed = seed,
+                                         .kept_paths = named.paths,
+                                         .named_variables = named.variables,
+                                         .keeps_users = changes_user(file)};
+  options.kept_paths.insert({folder, fs::canonical(request.path, gone)});
+  return simulate_request(request, std::move(options), goes_on);
 }
 
 }  // namespace
@@ -68,10 +75,11 @@ Result<std::unique_ptr<Backend>> SimulatedCluster::make(const ClusterFile& file,
   static std::mutex mutex;
   static std::map<Key, ClusterFacts> known;
   const std::lock_guard lock(mutex);
-  const Key key(file.folder, file.text, virtual_time::kept_variables());
+  NamedInputs named = inputs_named_by(file);
+  const Key key(file.folder, file.text, virtual_time::kept_variables(named.variables));
   if (!known.contains(key)) {
     SimulatedRequest done =
-        simulate_cluster(file, path, {}, 0, [] { return !process_is_interrupted; });
+        simulate_cluster(file, path, named, {}, 0, [] { return !process_is_interrupted; });
     const std::string advice = real_time_advice(file, path);
     if (!done.reply) return Error(ErrorCode::kUnavailable, why_not_simulated(done.outcome, advice));
     if (!done.reply->error.empty()) {
@@ -82,7 +90,7 @@ Result<std::unique_ptr<Backend>> SimulatedCluster::make(const ClusterFile& file,
     }
     known[key] = std::move(done.reply->facts);
   }
-  return std::unique_ptr<Backend>(new SimulatedCluster(file, path, known[key]));
+  return std::unique_ptr<Backend>(new SimulatedCluster(file, path, std::move(named), known[key]));
 }
 
 RemoteRun SimulatedCluster::run(const Plan& plan, const RunnerOptions& options,
@@ -91,7 +99,7 @@ RemoteRun SimulatedCluster::run(const Plan& plan, const RunnerOptions& options,
     note_progress();
     return !process_is_interrupted && (options.stop == nullptr || !*options.stop);
   };
-  SimulatedRequest done = simulate_cluster(file(), path_,
+  SimulatedRequest done = simulate_cluster(file(), path_, named_,
                                            {{},
                                             facts(),
                                             plan_to_json(plan),
@@ -114,10 +122,9 @@ RemoteRun SimulatedCluster::run(const Plan& plan, const RunnerOptions& options,
   } else {
     run = std::move(done.reply->run);
     logs_ = std::move(done.reply->logs);
-    for (const std::string& secret : done.reply->secrets)
-      learn_secrets("PASSWORD=" + shell_word(secret));
+    for (const std::string& secret : done.reply->secrets) learn_secret(secret);
     run.other_lines = {fmt::format(R"({{"note":"virtual-time","digest":"{:016x}","ms":{}}})",
-                                   outcome_.digest, outcome_.nanoseconds / 1'000'000)};
+                                   outcome_.public_digest, outcome_.nanoseconds / 1'000'000)};
   }
   // No wrong result can come of a refused call or a slow thread, but an exit or a timeout can.
   if (const std::string doubt = deviations_text(outcome_, advice); !doubt.empty())
@@ -125,8 +132,18 @@ RemoteRun SimulatedCluster::run(const Plan& plan, const RunnerOptions& options,
   return run;
 }
 
+SimulationInputs SimulatedCluster::inputs() const {
+  return simulation_inputs(file(), virtual_time::kept_variables(named_.variables), outcome_.files);
+}
+
 std::string SimulatedCluster::merged_log() const {
   const std::vector<NodePlace> places = places_of(file());
+  // Prefixes and the lines of other hosts would hide a secret of several lines.
+  std::map<int, std::vector<std::string>> lines_of_host;
+  for (const virtual_time::LogLine& line : outcome_.log)
+    lines_of_host[line.host].push_back(line.text);
+  for (auto& [host, lines] : lines_of_host) lines = scrub_across_lines(lines);
+  std::map<int, std::size_t> lines_done;
   std::string text;
   for (const virtual_time::LogLine& line : outcome_.log) {
     const auto node = static_cast<std::size_t>(line.host - 1);
@@ -134,7 +151,7 @@ std::string SimulatedCluster::merged_log() const {
                              : node < places.size()                  ? places[node].name
                                                                      : "client";
     text += fmt::format("{:11.6f} {:<6} {}\n", static_cast<double>(line.nanoseconds) / 1e9, name,
-                        line.text);
+                        lines_of_host[line.host][lines_done[line.host]++]);
   }
   return text;
 }
@@ -146,10 +163,7 @@ std::vector<ServerLog> SimulatedCluster::server_logs() const {
   if (logs.empty()) return logs;
   logs.push_back(
       {"merged", "all logs and long faults, with seconds of virtual time", {}, merged_log()});
-  logs.push_back({kInputsName,
-                  "hashes of what the run depends on",
-                  {},
-                  inputs_to_text(simulation_inputs(file(), outcome_.files))});
+  logs.push_back({kInputsName, "hashes of what the run depends on", {}, inputs_to_text(inputs())});
   return logs;
 }
 
@@ -162,7 +176,7 @@ std::optional<std::vector<std::string>> SimulatedCluster::changes_since(
       fs::is_directory(folder, missing) ? fs::path(folder) : fs::path(folder).parent_path();
   for (const fs::path& place : {run, run / ".."}) {
     if (const auto saved = read_file(place / "servers" / (std::string(kInputsName) + ".log")))
-      return changes_between(inputs_in(*saved), simulation_inputs(file(), outcome_.files));
+      return input_changes(*saved, inputs());
   }
   return std::nullopt;
 }

@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "adapters/hosts/cluster/cluster_backend.h"
+#include "adapters/hosts/cluster/named_inputs.h"
+#include "adapters/hosts/cluster/simulation_inputs.h"
 #include "adapters/hosts/cluster/simulator_process.h"
 #include "harness/run/remote_run.h"
 
@@ -39,11 +41,13 @@ class SimulatedCluster final : public ClusterBackend, public RunsRemotely {
   [[nodiscard]] Result<void> reset(const RunInfo& run) override;
 
  private:
-  SimulatedCluster(const ClusterFile& file, std::string path, ClusterFacts facts)
-      : ClusterBackend(file, std::move(facts)), path_(std::move(path)) {}
+  SimulatedCluster(const ClusterFile& file, std::string path, NamedInputs named, ClusterFacts facts)
+      : ClusterBackend(file, std::move(facts)), path_(std::move(path)), named_(std::move(named)) {}
+  [[nodiscard]] SimulationInputs inputs() const;
   [[nodiscard]] std::string merged_log() const;
 
   const std::string path_;
+  const NamedInputs named_;
   virtual_time::SimulatorOutcome outcome_{};  // of the last run
   std::vector<GuestReply::Log> logs_{};
 };

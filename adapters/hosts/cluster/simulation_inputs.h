@@ -9,20 +9,27 @@
 
 namespace causalcheck {
 
-/// All that a simulated run depends on beside its plan, as hashes by name: "file /usr/bin/etcd",
-/// "variable PATH", "the kernel".
-using SimulationInputs = std::map<std::string, std::string>;
+struct InputHash {
+  std::string digits{};
+  /// Of something that may hold a secret. It is a `private_hash`, which no other machine can check.
+  bool is_private = false;
+};
 
-/// Of a run of `cluster` that has tried to read `files`, on this machine and with this environment.
-[[nodiscard]] SimulationInputs simulation_inputs(const ClusterFile& cluster,
-                                                 const std::set<std::string>& files);
+/// All that a simulated run depends on beside its plan, by name: "file /usr/bin/etcd", "variable
+/// PATH", "the kernel".
+using SimulationInputs = std::map<std::string, InputHash>;
 
-/// A line for each, and back. Other lines are passed over.
+/// Of a run of `cluster` on this machine that had `variables`, and has tried to read `files`.
+[[nodiscard]] SimulationInputs simulation_inputs(
+    const ClusterFile& cluster, const std::map<std::string, std::string>& variables,
+    const std::set<std::string>& files);
+
+/// A line for each.
 [[nodiscard]] std::string inputs_to_text(const SimulationInputs& inputs);
-[[nodiscard]] SimulationInputs inputs_in(const std::string& text);
 
-/// The first few differences, in words: "file /usr/bin/etcd has changed".
-[[nodiscard]] std::vector<std::string> changes_between(const SimulationInputs& then,
-                                                       const SimulationInputs& now);
+/// The first few differences from the inputs whose text is `saved`, in words: "file /usr/bin/etcd
+/// has changed".
+[[nodiscard]] std::vector<std::string> input_changes(const std::string& saved,
+                                                     const SimulationInputs& now);
 
 }  // namespace causalcheck

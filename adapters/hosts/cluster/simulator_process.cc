@@ -7,7 +7,6 @@
 #include <chrono>
 #include <nlohmann/json.hpp>
 
-#include "adapters/hosts/virtual_time/kept_inputs.h"
 #include "adapters/support/servers/child_process.h"
 #include "harness/support/files/file_descriptor.h"
 #include "harness/support/files/files.h"
@@ -38,6 +37,7 @@ SimulatorOutcome outcome_in(const std::string& errors) {
   SimulatorOutcome outcome{.why_stopped = json.at("stopped"),
                            .deviations = json.at("deviations"),
                            .digest = json.at("digest"),
+                           .public_digest = json.at("public_digest"),
                            .nanoseconds = json.at("nanoseconds"),
                            .stops = json.at("stops"),
                            .files = json.at("files")};
@@ -79,6 +79,7 @@ std::string outcome_to_json(const SimulatorOutcome& outcome) {
                               {"stopped", outcome.why_stopped},
                               {"deviations", outcome.deviations},
                               {"digest", outcome.digest},
+                              {"public_digest", outcome.public_digest},
                               {"nanoseconds", outcome.nanoseconds},
                               {"stops", outcome.stops},
                               {"files", outcome.files},
@@ -89,16 +90,17 @@ std::string outcome_to_json(const SimulatorOutcome& outcome) {
   return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + '\n';
 }
 
-SimulatedRequest simulate_request(const GuestRequest& request, std::uint64_t seed,
-                                  std::set<std::string> kept_paths,
+SimulatedRequest simulate_request(const GuestRequest& request,
+                                  virtual_time::SimulatorOptions options,
                                   const std::function<bool()>& goes_on) {
   const std::string program = own_program();
-  kept_paths.insert(program);
-  for (const auto& [name, value] : virtual_time::kept_variables())
-    virtual_time::add_paths_in(value, kept_paths);
-  std::vector<std::string> words{program, "virtual-time", fmt::format("--seed={}", seed),
+  options.kept_paths.insert(program);
+  std::vector<std::string> words{program, "virtual-time", fmt::format("--seed={}", options.seed),
                                  fmt::format("--parent={}", ::getpid())};
-  for (const std::string& path : kept_paths) words.push_back("--keep=" + path);
+  for (const std::string& path : options.kept_paths) words.push_back("--keep=" + path);
+  for (const std::string& name : options.named_variables)
+    words.push_back("--keep-variable=" + name);
+  if (options.keeps_users) words.emplace_back("--keep-users");
   words.insert(words.end(), {"--", program, "cluster-guest"});
 
   const FileDescriptor input = memory_file();

@@ -1,8 +1,7 @@
 #pragma once
 
-#include <cstdint>
 #include <functional>
-#include <set>
+#include <optional>
 #include <string>
 
 #include "adapters/hosts/cluster/guest_messages.h"
@@ -19,9 +18,10 @@ struct SimulatedRequest {
   std::optional<GuestReply> reply{};
 };
 
-/// Runs a guest in a simulator of its own, and asks `goes_on` several times a second.
-[[nodiscard]] SimulatedRequest simulate_request(const GuestRequest& request, std::uint64_t seed,
-                                                std::set<std::string> kept_paths,
+/// Runs a guest in a simulator of its own, and asks `goes_on` several times a second. The
+/// `command` and the `parent` of `options` are not used.
+[[nodiscard]] SimulatedRequest simulate_request(const GuestRequest& request,
+                                                virtual_time::SimulatorOptions options,
                                                 const std::function<bool()>& goes_on);
 
 }  // namespace causalcheck

@@ -20,6 +20,7 @@
 #include "adapters/support/servers/programs.h"
 #include "harness/run/schedule/loop/event_loop.h"
 #include "harness/store/simulated.h"
+#include "harness/support/secret_pieces.h"
 #include "harness/support/secrets.h"
 #include "harness/support/text/shell_word.h"
 
@@ -283,6 +284,7 @@ std::string Child::words_from(std::int64_t from, std::int64_t bytes) const {
   words.resize(static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
   // Whole lines, if there is more than one.
   if (begin > from && words.find('\n') != std::string::npos) words.erase(0, words.find('\n') + 1);
+  if (begin > from) words.erase(0, rest_of_cut_secret(words));
   return scrub_secrets(words);
 }
 

@@ -14,6 +14,7 @@
 
 #include "checker/judge/failure_cause.h"
 #include "harness/formats/json/json_text.h"
+#include "harness/support/secret_pieces.h"
 #include "harness/support/secrets.h"
 
 namespace causalcheck {
@@ -203,6 +204,7 @@ std::string end_of_text(std::string_view text) {
   if (text.size() > kScrubbedBytesMax) {
     text.remove_prefix(text.size() - kScrubbedBytesMax);
     if (const std::size_t end = text.find('\n'); end < text.size() - 1) text.remove_prefix(end + 1);
+    text.remove_prefix(rest_of_cut_secret(text));
   }
   return scrub_secrets(text);
 }

@@ -64,14 +64,21 @@ struct Tuning {
 /// Differs for two executions that differ in what is added.
 class Digest {
  public:
-  void add(std::int64_t number) { value_ = split_mix(value_ ^ static_cast<std::uint64_t>(number)); }
+  void add(std::int64_t number) {
+    value_ = split_mix(value_ ^ static_cast<std::uint64_t>(number));
+    without_bytes_ = split_mix(without_bytes_ ^ static_cast<std::uint64_t>(number));
+  }
   void add(std::string_view bytes) {
+    add(std::ssize(bytes));
     value_ = split_mix(value_ ^ std::hash<std::string_view>()(bytes));
   }
   [[nodiscard]] std::uint64_t value() const { return value_; }
+  /// Of bytes it covers only how many they are, so it cannot confirm the guess of a password.
+  [[nodiscard]] std::uint64_t without_bytes() const { return without_bytes_; }
 
  private:
   std::uint64_t value_ = kSplitMixGamma;
+  std::uint64_t without_bytes_ = kSplitMixGamma;
 };
 
 }  // namespace causalcheck::virtual_time

@@ -14,9 +14,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <array>
 #include <csignal>
 #include <filesystem>
+#include <fstream>
 #include <string_view>
+#include <vector>
 
 #include "adapters/hosts/virtual_time/errors.h"
 #include "adapters/hosts/virtual_time/kept_inputs.h"
@@ -53,22 +56,58 @@ void keep_to_one_core() {
   ::sched_setaffinity(0, sizeof one, &one);
 }
 
-void write_setting(const char* path, const std::string& text) {
-  const FileDescriptor file(checked(::open(path, O_WRONLY | O_CLOEXEC), "set up a user namespace"));
-  checked(::write(file.get(), text.data(), text.size()), "set up a user namespace");
+bool write_setting(const std::string& path, const std::string& text) {
+  const FileDescriptor file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
+  return file.is_open() && ::write(file.get(), text.data(), text.size()) >= 0;
 }
 
-// Every machine has the user `nobody`, and many servers refuse to run as root.
-void enter_namespaces() {
-  constexpr int kNobody = 65'534;
-  const std::string user = fmt::format("{} {} 1", kNobody, ::geteuid());
-  const std::string group = fmt::format("{} {} 1", kNobody, ::getegid());
+void make_namespaces() {
   checked(::unshare(CLONE_NEWUSER | CLONE_NEWPID | CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWIPC |
                     CLONE_NEWUTS),
           "make namespaces");
-  write_setting("/proc/self/setgroups", "deny");
-  write_setting("/proc/self/uid_map", user);
-  write_setting("/proc/self/gid_map", group);
+}
+
+// Every machine has the user `nobody`, and many servers refuse to run as root.
+void enter_namespaces_as_nobody() {
+  constexpr int kNobody = 65'534;
+  const std::string user = fmt::format("{} {} 1", kNobody, ::geteuid());
+  const std::string group = fmt::format("{} {} 1", kNobody, ::getegid());
+  make_namespaces();
+  const bool is_mapped = write_setting("/proc/self/setgroups", "deny") &&
+                         write_setting("/proc/self/uid_map", user) &&
+                         write_setting("/proc/self/gid_map", group);
+  checked(is_mapped ? 0 : -1, "set up a user namespace");
+}
+
+/// Gives each number in our own `map` of users or groups to the namespace of `process` as it is.
+bool map_unchanged(pid_t process, const char* map) {
+  std::ifstream own(fmt::format("/proc/self/{}", map));
+  std::string ranges;
+  for (std::uint64_t first = 0, outside = 0, count = 0; own >> first >> outside >> count;)
+    ranges += fmt::format("{0} {0} {1}\n", first, count);
+  return write_setting(fmt::format("/proc/{}/{}", process, map), ranges);
+}
+
+// Only a process outside a namespace may give it more than one user.
+void enter_namespaces_with_all_users() {
+  std::array<int, 2> ends{};
+  checked(::pipe2(ends.data(), O_CLOEXEC), "make a pipe");
+  const FileDescriptor awaited(ends[0]);
+  FileDescriptor until_entered(ends[1]);
+  const pid_t entering = ::getpid();
+  const pid_t outsider = checked(::fork(), "start a process");
+  if (outsider == 0) {
+    until_entered = {};
+    char nothing = 0;
+    static_cast<void>(!::read(awaited.get(), &nothing, 1));
+    ::_exit(map_unchanged(entering, "uid_map") && map_unchanged(entering, "gid_map") ? 0 : errno);
+  }
+  make_namespaces();
+  until_entered = {};
+  int status = 0;
+  checked(::waitpid(outsider, &status, 0), "wait for a process");
+  errno = WIFEXITED(status) ? WEXITSTATUS(status) : EINTR;
+  checked(status == 0 ? 0 : -1, "give the nodes their \"user\", without which they would be root");
 }
 
 void become_process_one(pid_t starter) {
@@ -97,13 +136,37 @@ void replace_folder(const std::string& folder, const std::set<std::string>& kept
     const std::string source =
         fmt::format("/proc/self/fd/{}{}", old.get(), target.substr(folder.size()));
     struct stat status {};
-    if (::access(target.c_str(), F_OK) == 0 || ::stat(source.c_str(), &status) != 0) continue;
+    if (::lstat(target.c_str(), &status) == 0 || ::lstat(source.c_str(), &status) != 0) continue;
+    // In the place of a link, a mount would lead `rm -r` into the folder behind it.
+    if (S_ISLNK(status.st_mode)) {
+      checked(::symlink(std::filesystem::read_symlink(source).c_str(), target.c_str()),
+              "make a symbolic link");
+      continue;
+    }
     checked(S_ISDIR(status.st_mode) ? ::mkdir(target.c_str(), 0700)
                                     : ::mknod(target.c_str(), S_IFREG, 0),
             "make a mount point");
     checked(::mount(source.c_str(), target.c_str(), nullptr, MS_BIND | MS_REC, nullptr),
             "mount a folder");
   }
+}
+
+/// `paths`, and where the links among them lead.
+std::set<std::string> with_link_targets(std::set<std::string> paths) {
+  namespace fs = std::filesystem;
+  for (std::vector<fs::path> open(paths.begin(), paths.end()); !open.empty();) {
+    const fs::path path = std::move(open.back());
+    open.pop_back();
+    std::error_code is_no_link;
+    const fs::path target = fs::read_symlink(path, is_no_link);
+    if (is_no_link) continue;
+    std::set<std::string> reached;
+    add_paths_in((path.parent_path() / target).lexically_normal().string(), reached);
+    for (const std::string& one : reached) {
+      if (paths.insert(one).second) open.emplace_back(one);
+    }
+  }
+  return paths;
 }
 
 std::set<dev_t> mount_file_systems(const std::set<std::string>& kept) {
@@ -131,9 +194,10 @@ std::set<dev_t> mount_file_systems(const std::set<std::string>& kept) {
 
 std::set<dev_t> isolate(const SimulatorOptions& options) {
   keep_to_one_core();
-  enter_namespaces();
+  options.keeps_users ? enter_namespaces_with_all_users() : enter_namespaces_as_nobody();
+  ::umask(022);  // other users read the files that we make for them
   become_process_one(options.parent);
-  std::set<dev_t> devices = mount_file_systems(options.kept_paths);
+  std::set<dev_t> devices = mount_file_systems(with_link_targets(options.kept_paths));
   constexpr std::string_view kName = "localhost";
   checked(::sethostname(kName.data(), kName.size()), "set the host name");
   // We hold a descriptor for each connection, and for each file that a thread waits for.

@@ -7,22 +7,30 @@
 
 namespace causalcheck::virtual_time {
 
-std::map<std::string, std::string> kept_variables() {
-  constexpr std::array kDropped{
-      "_",        "PWD",           "OLDPWD",        "SHLVL",    "SHELL",    "USER",      "LOGNAME",
-      "HOSTNAME", "MAIL",          "TMPDIR",        "TERM",     "TERM_*",   "COLORTERM", "COLUMNS",
-      "LINES",    "LS_COLORS",     "PS1",           "DISPLAY",  "TMUX*",    "SSH_*",     "XDG_*",
-      "DBUS_*",   "SUDO_*",        "VSCODE_*",      "GITHUB_*", "RUNNER_*", "ACTIONS_*", "CI_*",
-      "GITLAB_*", "INVOCATION_ID", "JOURNAL_STREAM"};
+// A run has to replay in another terminal, and the size of its environment can change the schedule.
+// The variables of a CI job or of a login are not among these, since paths are made from them.
+bool is_kept_only_if_named(const std::string& name) {
+  constexpr std::array kPatterns{"TMPDIR",        "SHLVL",          "SHELL",
+                                 "PS1",           "TERM",           "TERM_*",
+                                 "COLORTERM",     "COLUMNS",        "LINES",
+                                 "LS_COLORS",     "DISPLAY",        "TMUX",
+                                 "TMUX_PANE",     "VSCODE_*",       "SSH_TTY",
+                                 "SSH_CLIENT",    "SSH_CONNECTION", "SSH_AUTH_SOCK",
+                                 "SSH_AGENT_PID", "SUDO_COMMAND",   "DBUS_SESSION_BUS_*",
+                                 "JOURNAL_STREAM"};
+  return std::ranges::any_of(
+      kPatterns, [&name](const char* pattern) { return ::fnmatch(pattern, name.c_str(), 0) == 0; });
+}
+
+std::map<std::string, std::string> kept_variables(const std::set<std::string>& named) {
   std::map<std::string, std::string> kept;
   for (char** variable = environ; *variable != nullptr; ++variable) {
     const std::string_view text = *variable;
     const std::size_t sign = text.find('=');
     const std::string name(text.substr(0, sign));
-    const auto matches = [&name](const char* pattern) {
-      return ::fnmatch(pattern, name.c_str(), 0) == 0;
-    };
-    if (sign != std::string_view::npos && std::ranges::none_of(kDropped, matches))
+    const bool is_set_by_shell = name == "_" || name == "PWD" || name == "OLDPWD";
+    if (sign == std::string_view::npos || is_set_by_shell) continue;
+    if (named.contains(name) || !is_kept_only_if_named(name))
       kept.emplace(name, text.substr(sign + 1));
   }
   return kept;

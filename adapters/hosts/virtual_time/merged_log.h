@@ -12,19 +12,21 @@
 
 namespace causalcheck::virtual_time {
 
-/// The last lines that all hosts have logged, in the order in which they were ended.
+/// The last lines that all hosts have logged, in the order in which they were ended. A line is kept
+/// whole or not at all, since a part of a secret could not be scrubbed.
 class MergedLog {
  public:
   static constexpr std::size_t kBytesMax = 8U << 20U;
+  static constexpr std::size_t kLineBytesMax = 1U << 20U;
 
   void add(int host, Nanos now, std::string_view bytes) {
     std::string& open = open_lines_[host];
     while (!bytes.empty()) {
       const std::size_t end = bytes.find('\n');
-      open += bytes.substr(0, end);
-      if (end == std::string_view::npos && open.size() < kBytesMax / 8) return;
+      if (open.size() <= kLineBytesMax) open += bytes.substr(0, end);
+      if (end == std::string_view::npos) return;
       keep({now, host, std::exchange(open, {})});
-      bytes.remove_prefix(end == std::string_view::npos ? bytes.size() : end + 1);
+      bytes.remove_prefix(end + 1);
     }
   }
 
@@ -37,6 +39,8 @@ class MergedLog {
 
  private:
   void keep(LogLine line) {
+    if (line.text.size() > kLineBytesMax)
+      line = {line.nanoseconds, line.host, "[a line of over 1 MiB]"};
     bytes_ += sizeof line + line.text.size();
     lines_.push_back(std::move(line));
     for (; bytes_ > kBytesMax; lines_.pop_front())

@@ -172,7 +172,7 @@ struct SharedPage::Layout {
 };
 
 SharedPage::SharedPage()
-    : segment_(checked(::shmget(IPC_PRIVATE, sizeof(Layout), 0700), "make shared memory")) {
+    : segment_(checked(::shmget(IPC_PRIVATE, sizeof(Layout), 0777), "make shared memory")) {
   void* const memory = ::shmat(segment_, nullptr, 0);
   checked(reinterpret_cast<std::intptr_t>(memory), "map shared memory");
   layout_ = new (memory) Layout();

@@ -18,8 +18,8 @@
 namespace causalcheck::virtual_time {
 namespace {
 
-void set_environment() {
-  std::map<std::string, std::string> variables = kept_variables();
+void set_environment(const SimulatorOptions& options) {
+  std::map<std::string, std::string> variables = kept_variables(options.named_variables);
   variables["TMPDIR"] = kScratchFolder;
   variables.emplace("TZ", "UTC");
   // Or else the first run would leave files that the second reads.
@@ -46,7 +46,7 @@ SimulatorOutcome simulate(const SimulatorOptions& options) {
   std::string why_stopped;
   try {
     simulation.emplace(options.seed, isolate(options));
-    set_environment();
+    set_environment(options);
     std::signal(SIGPIPE, SIG_IGN);  // we write to pipes on behalf of threads
     start_first_process(*simulation, options.command);
     start_real_ticks();
@@ -61,6 +61,7 @@ SimulatorOutcome simulate(const SimulatorOptions& options) {
   SimulatorOutcome outcome = std::move(simulation->outcome);
   outcome.why_stopped = why_stopped;
   outcome.digest = simulation->digest.value();
+  outcome.public_digest = simulation->digest.without_bytes();
   outcome.nanoseconds = simulation->now();
   outcome.log = simulation->log.take(simulation->now());
   return outcome;

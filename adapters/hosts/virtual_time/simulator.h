@@ -23,6 +23,11 @@ struct SimulatorOptions {
   std::vector<std::string> command{};
   /// /tmp and /dev/shm start empty, but for the entries on these paths.
   std::set<std::string> kept_paths{};
+  /// As in `kept_variables`.
+  std::set<std::string> named_variables{};
+  /// Whether all users keep their numbers, so that root can become another one. Otherwise there is
+  /// only ours, as `nobody`.
+  bool keeps_users = false;
   /// If not 0, the process that has started us. The simulation does not outlive it.
   int parent = 0;
 };
@@ -41,7 +46,8 @@ struct SimulatorOutcome {
   /// Where the programs met another system than Linux: "a call of sendmmsg was refused". What goes
   /// wrong after that may be our fault.
   std::set<std::string> deviations{};
-  std::uint64_t digest = 0;  // of the calls, their times and all bytes on the network
+  std::uint64_t digest = 0;         // of the calls, their times and all bytes on the network
+  std::uint64_t public_digest = 0;  // the same with only the numbers of those bytes
   std::int64_t nanoseconds = 0;
   std::uint64_t stops = 0;
   std::set<std::string> files{};  // of the machine, that the programs ran or tried to open

@@ -17,6 +17,7 @@
 
 #include "adapters/support/servers/outside_end.h"
 #include "harness/formats/json/json_text.h"
+#include "harness/support/secret_pieces.h"
 #include "harness/support/secrets.h"
 #include "harness/support/text/shell_word.h"
 
@@ -145,6 +146,7 @@ std::string Server::last_words() const {
   std::string words{std::istreambuf_iterator<char>(file), {}};
   // Whole lines, if there is more than one.
   if (begin > 0 && words.find('\n') != std::string::npos) words.erase(0, words.find('\n') + 1);
+  if (begin > 0) words.erase(0, rest_of_cut_secret(words));
   std::string text;
   std::istringstream lines(scrub_secrets(words));
   for (std::string line; std::getline(lines, line);) {

@@ -27,6 +27,13 @@ void add_virtual_time(CLI::App& program, Action& action) {
                    "A path in /tmp or /dev/shm that the program needs")
       ->type_name("PATH")
       ->allow_extra_args(false);
+  command
+      ->add_option("--keep-variable", options->named_variables,
+                   "A variable of the terminal that the program needs")
+      ->type_name("NAME")
+      ->allow_extra_args(false);
+  command->add_flag("--keep-users", options->keeps_users,
+                    "Stay root, so that the program can become another user");
   command->add_option("--parent", options->parent, "End when this parent process does")
       ->type_name("PID");
   command->footer(

@@ -2,6 +2,7 @@
 
 #include <cstdlib>
 
+#include "harness/support/given_variables.h"
 #include "harness/support/secrets.h"
 
 namespace causalcheck::cli {
@@ -22,6 +23,7 @@ Attempt<Environment> set_environment(const std::vector<std::string>& flags, Envi
     }
   }
   for (auto& [name, value] : saved) {
+    note_given_variable(name);
     value = hide_variable(name, value);  // a plan of an earlier version may hold a secret
     Result<std::string> whole = reveal_secrets(value);
     if (const char* const set = std::getenv(name.c_str()); !whole && set != nullptr) {

@@ -240,7 +240,7 @@ Next on_write(Simulation& simulation, Thread& thread) {
   Call& call = *thread.call;
   if (S_ISREG(call.status.st_mode)) {
     if (const Host& host = thread.host(); host.logs.contains(id_of(call.status)))
-      simulation.log.add(host.number, simulation.now(), Buffers(thread).read(0, kChunkBytes));
+      simulation.log.add(host.number, simulation.now(), Buffers(thread).read(0, SIZE_MAX));
     return on_file_write(simulation, thread);
   }
   if (has_offset(thread)) return Next::kResume;

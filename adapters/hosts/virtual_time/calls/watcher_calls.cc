@@ -8,9 +8,12 @@
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/syscall.h>
 
 #include <algorithm>
+#include <filesystem>
+#include <fstream>
 
 #include "adapters/hosts/virtual_time/calls/waiting.h"
 #include "adapters/hosts/virtual_time/errors.h"
@@ -78,6 +81,20 @@ Next receive_call(Simulation& simulation, Thread& thread, Watcher& watcher) {
   return answer(thread, 0);
 }
 
+// The listener gives away only files in memory. `caller` may be of another user, who cannot open
+// ours, so it gets a new one with the same name and content.
+std::int64_t copy_memory_file(Simulation& simulation, const Thread& giver,
+                              const AddFileRequest& given, Thread& caller) {
+  constexpr std::string_view kPrefix = "/memfd:";
+  const std::string source = giver.proc_path(fmt::format("fd/{}", given.source));
+  const std::string name = std::filesystem::read_symlink(source).string().substr(kPrefix.size());
+  const std::int64_t file =
+      caller.run(SYS_memfd_create, {{0, simulation.page.lend(name.substr(0, name.find(' ')))},
+                                    {1, (given.target_flags & O_CLOEXEC) != 0 ? MFD_CLOEXEC : 0}});
+  if (file >= 0) std::ofstream(caller.proc_path(fmt::format("fd/{}", file))) << proc_text(source);
+  return file;
+}
+
 Next on_listener_request(Simulation& simulation, Thread& thread) {
   const auto watcher = std::ranges::find_if(simulation.watchers, [&thread](const Watcher& one) {
     return one.process == thread.process->id && one.file == thread.int_argument(0);
@@ -95,8 +112,7 @@ Next on_listener_request(Simulation& simulation, Thread& thread) {
   if (caller == simulation.threads.end()) throw CallError{ENOENT};
   if (request == kAddFile) {
     const auto given = thread.get<AddFileRequest>(thread.argument(2));
-    const Word path = simulation.page.lend(thread.proc_path(fmt::format("fd/{}", given.source)));
-    return answer(thread, caller->run(SYS_open, {{0, path}, {1, given.target_flags}}));
+    return answer(thread, copy_memory_file(simulation, thread, given, *caller));
   }
   if (request == kSend) {
     const auto reply = thread.get<seccomp_notif_resp>(thread.argument(2));
