@@ -37,17 +37,24 @@ class Raft : public testing::Test {
   std::string show_fields(std::uint32_t node, const Datum& fields) {
     NetworkReport report;
     report.watched.push_back({{++now_.tick, now_.ms}, node, fields});
-    const auto broken = rules_.check({}, report);
+    const auto broken = rules_->check({}, report);
     return broken ? broken->second : "";
   }
   void crash_after(std::int64_t ms, std::uint32_t node) {
     NetworkReport report;
     report.at.push_back(now_ = {now_.tick + 1, now_.ms + ms});
-    EXPECT_FALSE(rules_.check({{NetworkStep::Kind::kCrash, node}}, report));
+    EXPECT_FALSE(rules_->check({{NetworkStep::Kind::kCrash, node}}, report));
   }
+  void send_after(std::int64_t ms, std::uint32_t from, std::uint32_t to) {
+    NetworkReport report;
+    report.sends.push_back({now_ = {now_.tick + 1, now_.ms + ms}, from, to});
+    EXPECT_FALSE(rules_->check({}, report));
+  }
+  void trace() { rules_.emplace(3, false, true); }
+  [[nodiscard]] bool needs_trace() const { return rules_->needs_trace(); }
 
  private:
-  RaftRules rules_{3, false};
+  std::optional<RaftRules> rules_{std::in_place, 3, false, false};
   NetworkMoment now_{};
 };
 
@@ -81,8 +88,37 @@ TEST_F(Raft, ATermAndAVoteMayBeLostOnlyWhileTheyAreSaved) {
   EXPECT_EQ(show(0, {.term = 2, .vote = 2}), "");
   crash_after(1000, 0);
   EXPECT_THAT(show(0, {.term = 2}), StartsWith("votes persist"));
+  EXPECT_TRUE(needs_trace());
   EXPECT_EQ(show(1, {.term = 2}), "");
   EXPECT_THAT(show(1, {.term = 1}), StartsWith("terms persist"));
+  EXPECT_FALSE(needs_trace());
+}
+
+TEST_F(Raft, ATermHasToBeSavedOnlyOnceTheNodeHasSentInIt) {
+  trace();
+  EXPECT_EQ(show(0, {.term = 2}), "");
+  send_after(1, 0, 1);
+  EXPECT_EQ(show(0, {.term = 3}), "");
+  send_after(1, 0, 0);
+  send_after(1, 1, 0);
+  crash_after(1000, 0);
+  EXPECT_EQ(show(0, {.term = 2}), "");
+  crash_after(1000, 0);
+  EXPECT_THAT(show(0, {.term = 1}), HasSubstr("goes back from 2 to 1 across a restart"));
+  EXPECT_FALSE(needs_trace());
+}
+
+TEST_F(Raft, OfARisingTermWhatWasSentLongEnoughAgoIsSaved) {
+  trace();
+  for (const std::uint32_t node : {0U, 1U}) {
+    for (const double term : {1, 2, 3, 4, 5, 6}) {
+      EXPECT_EQ(show(node, {.term = term}), "");
+      send_after(150, node, 2);
+    }
+    crash_after(1, node);
+  }
+  EXPECT_EQ(show(0, {.term = 4}), "");
+  EXPECT_THAT(show(1, {.term = 3}), HasSubstr("goes back from 4 to 3"));
 }
 
 TEST_F(Raft, MissingMembersAreNamed) {

@@ -56,15 +56,15 @@ std::int64_t patience_of(const ScriptEntry& entry) {
   return entry.timing.wait_ms.value_or(kDefaultCallWaitMs);
 }
 
-NetworkDriver::NetworkDriver(OffersApi& api, History history, bool is_stepwise,
+NetworkDriver::NetworkDriver(OffersApi& api, History history, bool is_stepwise, bool is_traced,
                              std::function<void()> on_progress)
     : api_(api),
       history_(std::move(history)),
       is_stepwise_(is_stepwise),
       on_progress_(std::move(on_progress)) {
   if (contract_.is_raft) {
-    raft_.emplace(nodes_,
-                  !contract_.ways_with_node.is_null() || !contract_.removing_ways.is_null());
+    raft_.emplace(nodes_, !contract_.ways_with_node.is_null() || !contract_.removing_ways.is_null(),
+                  is_traced);
     add({.kind = StepOf::kWatch, .list = &RaftRules::fields()});
   }
   if (contract_.links != ContractTerms::Links::kTcp) return;

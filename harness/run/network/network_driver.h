@@ -27,8 +27,11 @@ namespace causalcheck {
 class NetworkDriver {
  public:
   /// `history` has only ApiVerb::kOpen. If `is_stepwise`, each step is a request of its own.
-  NetworkDriver(OffersApi& api, History history, bool is_stepwise,
+  NetworkDriver(OffersApi& api, History history, bool is_stepwise, bool is_traced,
                 std::function<void()> on_progress);
+
+  /// As RaftRules::needs_trace.
+  [[nodiscard]] bool needs_trace() const { return raft_ && raft_->needs_trace(); }
 
   /// Lets time pass until an entry is due. `change` is the entry's, if it has one.
   void wait_for(const NetworkTiming& timing, const NetworkChange* change = nullptr);

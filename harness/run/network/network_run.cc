@@ -34,7 +34,8 @@ constexpr std::int64_t kWatchMs = 40;
 class NetworkScript {
  public:
   NetworkScript(OffersApi& api, History opened, const NetworkRunOptions& options)
-      : driver_(api, std::move(opened), options.is_stepwise, options.on_progress),
+      : driver_(api, std::move(opened), options.is_stepwise, options.is_traced,
+                options.on_progress),
         lag_ms_(std::max<std::int64_t>(
             std::chrono::ceil<std::chrono::milliseconds>(options.lag_max).count(),
             static_cast<std::int64_t>(driver_.contract().lag_ms))),
@@ -80,7 +81,7 @@ class NetworkScript {
           *report_);
     }
     return {std::move(history), std::move(report_), has_lost_request,
-            driver_.report().storm && !driver_.has_backlog()};
+            driver_.report().storm && !driver_.has_backlog(), driver_.needs_trace()};
   }
 
  private:

@@ -17,6 +17,7 @@ struct NetworkRun {
   std::optional<Report> report{};  // of `history`, if it has been checked on the way
   bool has_lost_request = false;   // the adapter exited or hung
   bool has_storm = false;          // the event loop has ended the run for one
+  bool needs_trace = false;        // only its sends can show whether it has broken a rule of Raft
 };
 
 struct NetworkRunOptions {
@@ -25,6 +26,7 @@ struct NetworkRunOptions {
   std::function<void()> on_progress{};
   bool awaits_burst = false;  // one that is under way at the end gets time to show whether it grows
   Position events_max = 0;    // as Plan::network_events_max
+  bool is_traced = false;     // the nodes report their messages
 };
 
 /// Runs `script` on nodes that were just reset. `opened` has only ApiVerb::kOpen.

@@ -29,12 +29,14 @@ bool NetworkRunner::drive(const Plan& plan, OffersApi& api, Time lag_max, bool i
                           std::function<void()> on_progress) {
   // A script in real time may outlast the watchdog, which sees progress only between requests.
   const bool is_stepwise = is_repeat || call_breakpoint.is_set() || offer_.network->is_real_time;
-  NetworkRun run = run_on_network(
-      plan.script, api, recorder_.history(),
-      {lag_max, is_stepwise, std::move(on_progress), info_.burst_max > 0, plan.network_events_max});
+  NetworkRun run =
+      run_on_network(plan.script, api, recorder_.history(),
+                     {lag_max, is_stepwise, std::move(on_progress), info_.burst_max > 0,
+                      plan.network_events_max, info_.traces_messages});
   recorder_.adopt(std::move(run.history));
   judged_ = std::move(run.report);
   has_storm_ = run.has_storm;
+  needs_trace_ = run.needs_trace;
   return is_repeat || run.has_lost_request;
 }
 
@@ -56,7 +58,7 @@ void NetworkRunner::before_reset(bool is_repeat) {
 RunResult NetworkRunner::run_past_bursts(const RunOnce& once) {
   const auto run_up_to = [&](std::uint32_t burst_max) {
     info_.burst_max = burst_max;
-    has_storm_ = false;
+    has_storm_ = needs_trace_ = false;
     return once();
   };
   RunResult result = run_up_to(0);
@@ -77,6 +79,10 @@ RunResult NetworkRunner::run(const RunOnce& once, const History* recorded) {
   info_.traces_messages = offer_.network->is_real_time || !unrepeatable_.empty() ||
                           adapter_is_debugged || output_is_marked;
   RunResult result = run_past_bursts(once);
+  if (needs_trace_) {
+    info_.traces_messages = true;
+    result = run_past_bursts(once);
+  }
   const bool is_sampled = ++runs_ <= kFirstRunsRepeated || runs_ % kRunsPerRepeat == 0;
   if (result.failure || result.has_hung) return result;
   if (!info_.traces_messages && (is_sampled || needs_messages(result))) {

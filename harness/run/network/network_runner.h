@@ -48,6 +48,7 @@ class NetworkRunner {
   std::uint64_t runs_ = 0;
   std::string unrepeatable_{};  // which node does not repeat, once that has been seen
   bool has_storm_ = false;      // as in NetworkRun, of the last run
+  bool needs_trace_ = false;    // likewise
   Bursts bursts_ = Bursts::kUnknown;
   bool reads_journal_ = true;  // not in the replay of a history that was recorded without one
   std::optional<TemporaryFolder> journal_folder_{};

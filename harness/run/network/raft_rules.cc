@@ -11,7 +11,8 @@
 namespace causalcheck {
 namespace {
 
-// A node may act on a new term or vote while it is still saving it, or wait for a tick to do so.
+// The paper has a node save its term and vote before it sends, and no sooner. A library may also
+// send a message of an earlier term while it is still saving them, or wait for a tick to do so.
 constexpr std::int64_t kTimeToSaveMs = 200;
 constexpr std::int64_t kSyncsToSave = 4;
 
@@ -66,17 +67,22 @@ std::optional<std::pair<NetworkReport::Watched, std::string>> RaftRules::check(
   auto step = steps.begin();
   auto at = report.at.begin();
   auto fired = report.fired.begin();
-  const auto note_points_until = [&](Position tick) {
+  auto send = report.sends.begin();
+  // A send may come before a change of the same event, so it counts for the state shown earlier.
+  const auto note_events_until = [&](Position tick) {
+    for (; send != report.sends.end() && send->at.tick <= tick; ++send) {
+      if (send->from != send->to) note_send(nodes_[send->from % nodes_.size()], send->at.ms);
+    }
     for (; fired != report.fired.end() && fired->at.tick <= tick; ++fired)
       nodes_[fired->node % nodes_.size()].has_failed_point = true;
   };
   const auto note_steps_until = [&](Position tick) {
     for (; at != report.at.end() && at->tick <= tick; ++at) {
       while (step->kind == NetworkStep::Kind::kRun) ++step;
-      note_points_until(at->tick - 1);
+      note_events_until(at->tick - 1);
       note_step(*step++, at->ms);
     }
-    note_points_until(tick);
+    note_events_until(tick);
   };
   for (const NetworkReport::Watched& watched : report.watched) {
     note_steps_until(watched.at.tick);
@@ -91,11 +97,19 @@ std::optional<std::pair<NetworkReport::Watched, std::string>> RaftRules::check(
   return std::nullopt;
 }
 
+void RaftRules::note_send(Node& node, std::int64_t ms) {
+  if (node.vote && *node.vote != (node.unsaved.empty() ? node.saved : node.unsaved.back().vote))
+    node.unsaved.push_back({*node.vote, ms});
+}
+
 void RaftRules::note_time(Node& node, std::int64_t ms) const {
   const std::int64_t time_to_save =
       std::max(kTimeToSaveMs, 2 * shortest_timer_ms_) + kSyncsToSave * node.sync_ms;
-  if (node.vote && !node.is_paused && !node.has_failed_point && ms - node.since_ms >= time_to_save)
-    node.saved = *node.vote;
+  if (node.is_paused || node.has_failed_point) return;
+  for (; !node.unsaved.empty() && ms - node.unsaved.front().since_ms >= time_to_save;
+       node.unsaved.pop_front()) {
+    node.saved = node.unsaved.front().vote;
+  }
 }
 
 void RaftRules::note_step(const NetworkStep& step, std::int64_t ms) {
@@ -106,7 +120,7 @@ void RaftRules::note_step(const NetworkStep& step, std::int64_t ms) {
   if (step.kind == kCrash) node = {.saved = node.saved, .sync_ms = node.sync_ms};
   if (step.kind == kPause || step.kind == kResume) {
     node.is_paused = step.kind == kPause;
-    node.since_ms = ms;
+    for (Sent& sent : node.unsaved) sent.since_ms = ms;
   }
 }
 
@@ -114,11 +128,16 @@ std::string RaftRules::check_vote(std::uint32_t id, const State& state, std::int
   Node& node = nodes_[id];
   note_time(node, ms);
   const Vote& now = state.vote;
-  if (changes_members_ && now.term == 0 && state.last.index == 0) node.saved = *(node.vote = now);
+  if (changes_members_ && now.term == 0 && state.last.index == 0) {
+    node.saved = *(node.vote = now);
+    node.unsaved.clear();
+  }
   const char* const when = node.vote ? "" : " across a restart";
-  const Vote before = node.vote && !node.has_failed_point ? *node.vote : node.saved;
-  if (node.vote != now) node.since_ms = ms;
+  const bool was_shown = node.vote && !node.has_failed_point;
+  const Vote before = was_shown ? *node.vote : node.saved;
+  needs_trace_ = !was_shown && !is_traced_;
   node.vote = now;
+  if (!is_traced_) note_send(node, ms);
   if (now.term < before.term) {
     return fmt::format("terms persist: that of {} goes back from {} to {}{}", node_name(id),
                        before.term, now.term, when);
@@ -127,7 +146,10 @@ std::string RaftRules::check_vote(std::uint32_t id, const State& state, std::int
   const auto leader = leaders_.find(now.term);
   const bool follows_leader =
       now.candidate && leader != leaders_.end() && leader->second.second == now;
-  if (now.term > before.term || !before.candidate || now == before || follows_leader) return {};
+  if (now.term > before.term || !before.candidate || now == before || follows_leader) {
+    needs_trace_ = false;
+    return {};
+  }
   return fmt::format("votes persist: that of {} in term {} changes from {} to {}{}", node_name(id),
                      now.term, vote_text(before.candidate), vote_text(now.candidate), when);
 }
