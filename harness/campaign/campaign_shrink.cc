@@ -183,7 +183,7 @@ class ShrinkSearch {
       // With known failures the campaign has named them, and its line has to match.
       const Violation* const own = broken_as(wanted_, failed_->report, nullptr);
       needed_faults_ = own != nullptr && own->needed_faults
-                           ? *own->needed_faults
+                           ? own->needed_faults
                            : faults_left_in(shrunk->history.history);
     }
     if (shrunk) add_output(*shrunk);

@@ -35,12 +35,21 @@ class Hosts(PointsTest):
                 self.finds(f"{NODE} {host}", f"--faults {faults} --events 20")
 
     def test_the_point_that_a_failure_needs_is_in_its_fingerprint(self):
-        def fingerprint(point, seed):
+        def fingerprint(host, point, seed):
             flags = f"--seed {seed} --runs 200 --jobs 1 --faults none --events 20 --confirm-time 0 {UNTIMED}"
-            return self.result(f"fuzz 'exec:BUG=1 POINT={point} {NODE} network' {flags}", 1)["violations"][0]["fingerprint"]
+            return self.result(f"fuzz 'exec:BUG=1 POINT={point} {NODE} {host}' {flags}", 1)["violations"][0]["fingerprint"]
 
-        self.assertEqual(fingerprint("full", 1), fingerprint("full", 500))
-        self.assertNotEqual(fingerprint("full", 1), fingerprint("torn", 1))
+        self.assertEqual(fingerprint("network", "full", 1), fingerprint("network", "full", 500))
+        for host in "network", "table", "simulated":
+            with self.subTest(host):
+                self.assertNotEqual(fingerprint(host, "full", 1), fingerprint(host, "torn", 1))
+
+    def test_the_known_lines_of_one_point_do_not_accept_another(self):
+        def fuzz(point):
+            return f"causalcheck fuzz 'exec:BUG=1 POINT={point} {NODE} table' --seed 1 --runs 30 --jobs 1 --events 20 --known known.txt {FIND_ONLY}"
+
+        self.sh(f"touch known.txt; for _ in 1 2 3 4 5; do {fuzz('full')} >said && exit; grep -E '^ *[0-9a-f]{{8}} 2' said >>known.txt; done; exit 1")
+        self.sh(fuzz("torn"), 1)
 
     def test_python(self):
         for host in "threads", "simulated", "network":

@@ -8,16 +8,19 @@
 #include "checker/model/table_offer.h"
 #include "harness/shrink/replay/classes.h"
 #include "harness/store/backend_powers.h"
+#include "harness/store/owns_cluster.h"
 
 namespace causalcheck {
 
 bool can_name_faults(const History& history, Backend& backend) {
   if (history.api_calls.empty()) return false;
   if (const auto network = offer_in(history).network) return !network->is_real_time;
-  return powers_of(backend).folder != nullptr && !faults_left_in(history).empty();
+  const std::optional<std::vector<std::string>> faults = faults_left_in(history);
+  return faults && !faults->empty() && dynamic_cast<OwnsCluster*>(&backend) == nullptr;
 }
 
-std::vector<std::string> faults_left_in(const History& history) {
+std::optional<std::vector<std::string>> faults_left_in(const History& history) {
+  const bool has_only_points = !is_on_network(history) && !offer_in(history).is_in_folder;
   std::set<std::string> kinds;
   for (const FaultWindow& fault : history.faults) {
     const std::optional<FaultKind> kind = parse_fault_kind(fault.kind);
@@ -25,7 +28,7 @@ std::vector<std::string> faults_left_in(const History& history) {
     if (fault.kind == model::kBuggifyFault)
       kinds.insert(fault.detail.substr(0, fault.detail.rfind(')') + 1));
     // A slow disk only makes a bug more likely.
-    if (!kind || kind == FaultKind::kSlowDisk) continue;
+    if (has_only_points || !kind || kind == FaultKind::kSlowDisk) continue;
     // A write that is not atomic is another bug than one that is not durable.
     const auto is_interrupted = [&fault](const ApiCall& call) {
       return call.reply.is_unknown() && call.start < fault.end && call.end > fault.start;
@@ -35,7 +38,8 @@ std::vector<std::string> faults_left_in(const History& history) {
                            std::ranges::any_of(history.api_calls, is_interrupted);
     kinds.insert(fault.kind + (is_inside ? " inside a call" : ""));
   }
-  return {kinds.begin(), kinds.end()};
+  if (has_only_points && kinds.empty()) return std::nullopt;
+  return std::vector(kinds.begin(), kinds.end());
 }
 
 bool name_needed_faults(const RunnerSource& runners, const ShrinkOptions& options,

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,12 +11,14 @@
 // fault that are left in the shrunk run.
 namespace causalcheck {
 
-/// Whether `history` of `backend` is of a table whose faults replay exactly: on a simulated network
-/// or in a folder. Elsewhere chance would decide which faults are left.
+/// Whether `history` of `backend` is of a table with faults that replay exactly: all of them on a
+/// simulated network or in a folder, and elsewhere the points. Chance would decide which others are
+/// left. A cluster is too slow for the search.
 [[nodiscard]] bool can_name_faults(const History& history, Backend& backend);
 
-/// Violation::needed_faults for a shrunk run. Users store their fingerprints.
-[[nodiscard]] std::vector<std::string> faults_left_in(const History& history);
+/// Violation::needed_faults for a shrunk run. Users store their fingerprints. None where only
+/// points count, and the run has none.
+[[nodiscard]] std::optional<std::vector<std::string>> faults_left_in(const History& history);
 
 /// Shrinks `failed` for each of its violations that has no cause of its own, and sets their needed
 /// faults. It stops early for one that `is_familiar`. Returns whether it made any run.
