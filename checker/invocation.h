@@ -379,6 +379,7 @@ struct ApiCall {
   std::optional<std::uint32_t> node{};  // of a simulated network: where it ended
   /// Only in a request: each client makes its calls as fast as it can, whatever the others do.
   bool is_in_burst = false;
+  bool kept_connection = false;  // it got no response, and its client did not connect again
   bool operator==(const ApiCall&) const = default;
 };
 

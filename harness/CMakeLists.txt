@@ -233,6 +233,7 @@ causalcheck_add_library(
     run/fresh_name.cc run/fresh_name.h
     run/inconclusive.cc run/inconclusive.h
     run/interrupted.h
+    run/kept_connections.cc run/kept_connections.h
     run/late_listing.cc run/late_listing.h
     run/method_calls.cc run/method_calls.h
     run/recorded_script.cc run/recorded_script.h

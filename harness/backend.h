@@ -122,6 +122,12 @@ struct RunInfo {
   std::uint32_t burst_max = 0;
   /// A file to which it also appends what it traces, at once. Empty if there is none.
   std::string journal{};
+  /// A host may give all its runs one `id`, so that they replay exactly. This one still differs.
+  std::string unique_id{};
+  /// Where runs have one id, earlier releases began keys with a prefix of four bytes, some of them
+  /// only in a store that showed no data. A plan that they have saved keeps it where that is safe.
+  enum class SavedPrefix : std::uint8_t { kLong, kShort, kShortWithoutData };
+  SavedPrefix saved_prefix = SavedPrefix::kLong;
 };
 
 /// Who opens a session.

@@ -145,29 +145,33 @@ std::string advice_on_level(Guarantee broken) {
   }
 }
 
-/// The calls before which their client got a new connection, as it does after a fault has left a
-/// call without an answer.
-std::set<std::size_t> calls_on_new_connections(const History& history) {
-  std::set<std::size_t> calls;
+/// The calls that follow one of their client which a fault has left without an answer, each with
+/// whether the client has kept its connection.
+std::map<std::size_t, bool> calls_after_errors(const History& history) {
+  std::map<std::size_t, bool> calls;
   if (history.faults.empty() || !offer_in(history).connects || is_on_network(history)) return calls;
-  std::map<ClientId, Position> failed_at;
+  std::map<ClientId, const ApiCall*> failed;
+  std::set<ClientId> keeping;
   for (std::size_t i = 0; i < history.api_calls.size(); ++i) {
     const ApiCall& call = history.api_calls[i];
     const ApiVerb verb = call.invocation.verb;
     if (call.reply.status == ApiReply::Status::kSkipped || verb == ApiVerb::kSettle) continue;
-    if (const auto last = failed_at.find(call.client);
-        last != failed_at.end() && last->second < call.start) {
-      failed_at.erase(last);
-      calls.insert(i);
+    if (const auto last = failed.find(call.client);
+        last != failed.end() && last->second->end < call.start) {
+      calls[i] = last->second->kept_connection;
+      failed.erase(last);
     }
-    if (call.reply.status == ApiReply::Status::kFailed) failed_at[call.client] = call.end;
+    const bool ends_kept = !call.reply.is_ok() && keeping.erase(call.client) > 0;
+    if (call.reply.status == ApiReply::Status::kFailed || ends_kept) failed[call.client] = &call;
+    if (call.kept_connection) keeping.insert(call.client);
   }
   return calls;
 }
 
 /// Those of them that lie between two calls of one client which `failure` involves.
-std::set<std::size_t> reconnects_inside(const model::Failure& failure, const History& history) {
-  std::set<std::size_t> calls = calls_on_new_connections(history);
+std::map<std::size_t, bool> reconnects_inside(const model::Failure& failure,
+                                              const History& history) {
+  std::map<std::size_t, bool> calls = calls_after_errors(history);
   std::map<ClientId, std::pair<std::size_t, std::size_t>> spans;
   for (std::size_t i = 1; i < history.api_calls.size() && !calls.empty(); ++i) {
     if (!failure.involves(i) || history.api_calls[i].invocation.verb == ApiVerb::kSettle) continue;
@@ -177,9 +181,11 @@ std::set<std::size_t> reconnects_inside(const model::Failure& failure, const His
   if (failure.chain.empty() && failure.related.empty()) {
     spans[history.api_calls[failure.call].client].first = 0;
   }
-  std::erase_if(calls, [&](std::size_t i) {
+  std::erase_if(calls, [&](const auto& call) {
+    const auto [i, is_kept] = call;
     const auto [first, last] = spans[history.api_calls[i].client];
-    return i <= first || i > last;
+    // What the error has left in a kept connection may be the cause, whichever calls show it.
+    return is_kept ? i > failure.call : i <= first || i > last;
   });
   return calls;
 }
@@ -205,8 +211,10 @@ std::vector<std::string> advice_on_sessions(Guarantee broken, const model::Failu
   if (is_claimed(history.declared, Guarantee::kRealTime) ||
       std::ranges::any_of(history.faults, &model::restarts_store))
     return advice;
-  if (const std::set<std::size_t> calls = reconnects_inside(failure, history); !calls.empty()) {
-    advice.push_back(client_label(history.api_calls[*calls.rbegin()].client) +
+  std::map<std::size_t, bool> calls = reconnects_inside(failure, history);
+  std::erase_if(calls, [](const auto& call) { return call.second; });
+  if (!calls.empty()) {
+    advice.push_back(client_label(history.api_calls[calls.rbegin()->first].client) +
                      " reconnected in between: if the store needs a session token, close has to "
                      "return it and connect has to use it "
                      "(docs/reference/guarantees.md#session-tokens-and-revisions)");
@@ -289,8 +297,7 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
   if (failure && !failure->race.empty() && all[failure->call].invocation.verb == ApiVerb::kTransact)
     last = kNever;
   const bool stores_null = offer_in(history).contract.stores_null;
-  std::set<std::size_t> reconnects =
-      failure ? reconnects_inside(*failure, history) : std::set<std::size_t>();
+  auto reconnects = failure ? reconnects_inside(*failure, history) : std::map<std::size_t, bool>();
   // A long fault makes a client connect again for each call.
   while (reconnects.size() > kReconnectsShown) reconnects.erase(reconnects.begin());
   const std::set<std::size_t> race =
@@ -307,7 +314,8 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
     }
     if (reconnects.contains(i)) {
       calls.push_back({.kind = ShownCall::Kind::kGap,
-                       .text = client_label(call.client) + " gets a new connection",
+                       .text = client_label(call.client) +
+                               (reconnects[i] ? " keeps its connection" : " gets a new connection"),
                        .start = call.start,
                        .is_involved = true});
     }

@@ -46,6 +46,12 @@ constexpr std::string_view kEnvironmentTypes =
     "urllib3.exceptions.ProtocolError sw::redis::IoError sw::redis::ClosedError "
     "pymysql.err.OperationalError MySQLdb.OperationalError";
 
+constexpr std::array kTimeoutErrnos{ETIMEDOUT};
+constexpr std::string_view kTimeoutCodes =
+    "*TIMEOUT *TIMEDOUT TimedOut DEADLINE_EXCEEDED DeadlineExceeded";
+constexpr std::string_view kTimeoutTypes =
+    "*Timeout *timeout *TimedOut *DeadlineExceeded deadlineExceeded Elapsed";
+
 // A lost connection has exactly this type. Errors from the server have a subclass of it.
 constexpr std::string_view kPsycopgLost = "psycopg.OperationalError psycopg2.OperationalError";
 constexpr std::string_view kPsycopgServer = "psycopg.errors.* psycopg2.errors.*";
@@ -148,6 +154,14 @@ ErrorClass classify(const ErrorFacts& facts) {
 }  // namespace error_class
 
 ErrorClass class_of_error(const ErrorFacts& facts) { return error_class::classify(facts); }
+
+bool is_timeout(const ErrorFacts& facts, std::string_view text) {
+  using namespace error_class;
+  // Some libraries have one type for all errors of the network.
+  const auto is_said = [text](std::string_view words) { return text.find(words) != text.npos; };
+  return has_code(facts, kTimeoutCodes, kTimeoutErrnos) || has_type(facts, kTimeoutTypes) ||
+         is_said("imeout") || is_said("imed out") || is_said("eadline");
+}
 
 bool has_code_of_full_store(const ApiReply& reply) {
   if (reply.result.text().find("_FULL") != std::string::npos) return true;

@@ -18,6 +18,9 @@ enum class ErrorClass : std::uint8_t {
 
 [[nodiscard]] ErrorClass class_of_error(const ErrorFacts& facts);
 
+/// Whether the error, whose message is `text`, says that the client has stopped waiting.
+[[nodiscard]] bool is_timeout(const ErrorFacts& facts, std::string_view text);
+
 /// Whether the error has a type or code such as MapFullError or MDB_MAP_FULL. Where errors have no
 /// codes, as in Go and C++, the message may quote one.
 [[nodiscard]] bool has_code_of_full_store(const ApiReply& reply);

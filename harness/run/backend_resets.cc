@@ -17,7 +17,7 @@ BackendResets::BackendResets(Backend& backend, const std::string& instance,
 // Each try has an id of its own: the one before may have left half a namespace.
 Result<void> BackendResets::reset(RunInfo& run, bool on_threads) {
   const auto once = [&] {
-    run.id = padded_run_id(namespace_, ++tries_);
+    run.id = run.unique_id = padded_run_id(namespace_, ++tries_);
     Result<void> ready = backend_.reset(run);
     ++progress_;
     return ready;

@@ -8,6 +8,7 @@
 #include "harness/formats/json/json_text.h"
 #include "harness/run/agreement.h"
 #include "harness/run/awaited_read.h"
+#include "harness/run/kept_connections.h"
 #include "harness/run/recorded_script.h"
 #include "harness/run/run_points.h"
 #include "harness/run/subscriptions.h"
@@ -343,10 +344,7 @@ void Replayer::make_other_call(Client& client, const Act& act) {
         (reply.has_error() || reply->invoked == nullptr || !reply->invoked->is_ok())) {
       faults_->long_fault()->back_off(*client.runtime);
     }
-    if (reply.has_error() && faults_ != nullptr &&
-        outcome_of(reply.error().code) == Outcome::kInfo) {
-      client.must_reconnect = true;
-    }
+    if (faults_ != nullptr) note_outcome(client, made, reply);
     if (entry.is_unanswered && entry.verb == Verb::kInvoke && reply.has_value()) {
       Result<Reply> lost = Error(ErrorCode::kConnectionLost, "no response");
       static_cast<void>(recorder_.complete_call(made, lost));
@@ -354,6 +352,17 @@ void Replayer::make_other_call(Client& client, const Act& act) {
   }
   --(takes_commit_place(entry) ? client.commits_open : client.reads_open);
   finish(act);
+}
+
+void Replayer::note_outcome(Client& client, const ClientCall& made, const Result<Reply>& reply) {
+  if (client.has_kept_connection && has_failed(reply)) {
+    client.must_reconnect = true;  // this client may need a new connection after each error
+  } else if (reply.has_error() && outcome_of(reply.error().code) == Outcome::kInfo) {
+    client.has_kept_connection = !client.must_reconnect && plan_->keeps_connections &&
+                                 may_keep_connection(reply.error(), simulation_ != nullptr);
+    client.must_reconnect = !client.has_kept_connection;
+    if (client.has_kept_connection) recorder_.note_kept_connection(made);
+  }
 }
 
 // Only a read that overlaps nothing can wait for a write.
@@ -531,7 +540,7 @@ void Replayer::connect(Client& client) {
   Result<std::unique_ptr<Session>> opened =
       calls_.open_patiently(client.info, *client.runtime, client.token, times_.call_deadline);
   client.has_connected = true;
-  client.connects = client.must_reconnect = false;
+  client.connects = client.must_reconnect = client.has_kept_connection = false;
   if (opened.has_value()) {
     client.session = std::move(*opened);
     client.powers = powers_of(*client.session);

@@ -105,7 +105,8 @@ class Replayer {
     std::uint32_t reads_open = 0;
     bool has_connected = false;
     bool connects = false;
-    bool must_reconnect = false;  // a call had an unknown outcome
+    bool must_reconnect = false;       // a call had an unknown outcome
+    bool has_kept_connection = false;  // after such a call
   };
 
   std::optional<std::string> run_script(const Plan& plan, CallScript script, FaultInjector* faults,
@@ -118,6 +119,7 @@ class Replayer {
   void make_call(Client& client, const Act& act);
   void make_other_call(Client& client, const Act& act);
   [[nodiscard]] Result<Reply> perform_other(Client& client, const Act& act, ClientCall& made);
+  void note_outcome(Client& client, const ClientCall& made, const Result<Reply>& reply);
   void inject(Client& client, const Act& act);
   [[nodiscard]] ClientCall call_of(const Act& act);
   void hold_back(Client& client, const Act& act);

@@ -18,6 +18,7 @@
 #include "harness/run/decided_calls.h"
 #include "harness/run/inconclusive.h"
 #include "harness/run/interrupted.h"
+#include "harness/run/kept_connections.h"
 #include "harness/run/page_cache.h"
 #include "harness/run/run_parts.h"
 #include "harness/run/schedule/watchdog.h"
@@ -140,6 +141,11 @@ RunResult Runner::Parts::run_undisturbed(const Plan& plan, const History* record
       }
       note_went_down(*down, result);
     }
+  }
+  if (!abandoned_ && may_need_new_connections(recorder_.history(), result)) {
+    renewing_plan_ = plan;
+    renewing_plan_.keeps_connections = false;
+    result = run_once(renewing_plan_, recorded, guide);
   }
   // What an earlier store left running in the process can make it fail, but cannot reach the files.
   // An error may be the very failure that is being shrunk.
@@ -335,6 +341,7 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
   info_.varies_services = plan.records_calls;
   info_.api_options = is_of_api(plan.script) ? std::optional(plan.options) : std::nullopt;
   info_.calls_of_older_plan = calls_of_older(plan);
+  info_.saved_prefix = saved_prefix_of(plan);
   if (info_.api_options && api_ == nullptr) {
     return RunFailure{Kind::kBackend,
                       "the script needs an adapter that is a table (docs/reference/tables.md)"};

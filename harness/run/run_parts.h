@@ -141,6 +141,7 @@ class Runner::Parts {
   Driver driver_ = Driver::kCascade;
   bool keeps_calls_ = false;       // its explicit plan says what each call drew
   bool has_lost_stretch_ = false;  // so it is made again, call by call
+  Plan renewing_plan_{};           // that of the last run which was made again with new connections
   bool is_described_ = false;      // its history has all the calls that it will have
   RecordedRun recorded_{};
   RemoteRun remote_run_{};

@@ -122,6 +122,27 @@ class Campaigns(OwnershipTest):
                 self.assertRegex(json.dumps(self.fuzz("--runs 12")["not_tested"]), "clear.*disposable")
                 self.assertLessEqual(rows.items(), json.loads(self.read("rows")).items())
 
+    def test_each_choice_is_probed_for_data_that_outlive_its_store(self) -> None:
+        rows = ROWS | {"runm" + key: "private-5" for key in "abcdefgh"}
+        later = "({draw}) => (draw('a', [0, 1]) + draw('b', [0, 1]) === 2 ? %s : unlisted(new Map()))"
+        for make, options, flags in ((later % "direct()", "{folder: true}", ""),
+                                     (later % "saved(unlisted)", "{folder: true}", "--faults crash"),
+                                     (later % "direct()", "{simulate: true}", ""),
+                                     (later % "saved(unlisted)", "{disposable: true}", ""),
+                                     ("() => saved(unlisted)", "{folder: true}", ""),
+                                     ("() => saved(unlisted)", "{disposable: true}", "")):
+            with self.subTest(make=make, options=options):
+                self.write("rows", json.dumps(mine := {key: value for key, value in rows.items() if len(key) > 1}))
+                self.adapter(make, options)
+                self.sh(f"causalcheck fuzz 'exec:node adapter.js' --seed 1 --jobs 1 --runs 25 {flags} {FIND_ONLY} || [ $? -lt 3 ]")
+                self.assertLessEqual(mine.items(), json.loads(self.read("rows")).items())
+
+    def test_a_choice_that_stays_in_its_folder_is_owned(self) -> None:
+        self.adapter("({draw, folder}) => { const file = `${folder}/${draw('name', ['a', 'b'])}`; "
+                     "const map = new Map(fs.existsSync(file) ? JSON.parse(fs.readFileSync(file)) : []); "
+                     "return {...unlisted(map), close: () => fs.writeFileSync(file, JSON.stringify([...map]))}; }", "{folder: true}")
+        self.assertNotIn("disposable", json.dumps(self.fuzz("--runs 10")["not_tested"]))
+
     def test_foreign_rows_are_neither_blamed_nor_saved(self) -> None:
         self.adapter("() => saved((map) => ({...fromMap(map, {ranges: ['limit']}), scan: ({limit}) => sorted(map).slice(0, limit), "
                      "entries: () => [...map].slice(0, bug ? 4 : undefined)}))")
@@ -212,6 +233,19 @@ class SavedFailures(OwnershipTest):
         self.expect_unharmed(self.sh("causalcheck replay older.json", 2, USERS="1"))
         (self.folder / "bug").unlink()
         self.run_test(found, 0, CAUSALCHECK_DISPOSABLE="1")
+
+    def test_an_older_plan_keeps_its_short_prefix_or_does_not_pass(self) -> None:
+        self.adapter("() => { const map = new Map(process.env.ROW ? [['format', '1']] : []); "
+                     "return {...fromMap(map), put: (k, v) => void (k.length < 9 && bug ? 0 : map.set(k, v))}; }", "{simulate: true}")
+        self.write("bug", "short keys")
+        older = {"format": "causalcheck-plan", "version": 1, "backend": "exec:node adapter.js", "clients": 1, "store": "any", "choices": [],
+                 "script": [{"invoke": "put", "args": ["a", "v1"]}, {"invoke": "get", "args": ["a"]}]}
+        for more, without_row, with_row in (({}, 1, 2), ({"simulation_rules": 2}, 1, 0), ({"long_prefix": True}, 0, 0)):
+            with self.subTest(more):
+                self.write("plan.json", json.dumps(older | more))
+                self.sh("causalcheck replay plan.json", without_row)
+                self.assertEqual("longer prefix" in self.sh("causalcheck replay plan.json", with_row, ROW="1"), with_row == 2)
+        self.fuzz("--runs 5")  # no new run has short keys
 
     def test_a_generated_test_has_its_own_keys_and_removes_them(self) -> None:
         self.adapter("() => saved((map) => ({...fromMap(map), has: (k) => map.has(k) && !bug}))")

@@ -9,6 +9,7 @@ causalcheck_add_adapter(
     cluster_network.h
     cluster_nodes.cc cluster_nodes.h
     cluster_outages.cc
+    cluster_probe.cc cluster_probe.h
     guest_messages.cc guest_messages.h
     namespace_network.cc namespace_network.h
     plain_path.cc plain_path.h

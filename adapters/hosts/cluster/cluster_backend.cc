@@ -23,7 +23,21 @@ constexpr Time kWriteBehindWait = std::chrono::seconds(2);
 
 }  // namespace
 
+// A simulation finds out everything before its first run, since a replay has to make the same
+// calls.
 Result<void> ClusterBackend::start(bool watched) {
+  const bool finds_facts = file_.simulate && !facts_.veto;
+  const Result<void> started = start_once(watched);
+  if (started.has_error() || !(finds_facts || data_probe_.awaits_next_cluster())) return started;
+  remove_keys();
+  // A server may save its data only when it is shut down.
+  for (std::size_t node = 0; data_probe_.awaits_next_cluster() && node < file_.nodes; ++node)
+    static_cast<void>(nodes_->shut_down(node, kWriteBehindWait));
+  return start_once(watched ||
+                    (finds_facts && facts_.traits.kinds.contains(FaultKind::kPowerLoss)));
+}
+
+Result<void> ClusterBackend::start_once(bool watched) {
   has_seen_clean_exit_ =
       has_seen_clean_exit_ || (has_lost_node() && !has_ended_from_outside() && !has_told_failure_);
   program_.reset();
@@ -35,6 +49,7 @@ Result<void> ClusterBackend::start(bool watched) {
   nodes_ = *std::move(started);
   Result<void> done = start_program();
   if (done.has_value()) take_declaration();
+  if (done.has_value()) done = decide_ownership(earlier_probe);
   if (done.has_value()) done = await_service();
   facts_.uses_proxy = std::ranges::any_of(nodes_->links_of_clients(),
                                           [](const ProxyLink* link) {
@@ -48,6 +63,32 @@ Result<void> ClusterBackend::start(bool watched) {
   return done;
 }
 
+// `earlier_probe` is 0 for the first cluster. Until it is decided, all calls are harmless ones.
+Result<void> ClusterBackend::decide_ownership(std::uint64_t earlier_probe) {
+  constexpr const char* kUndecided = "it has not been probed yet";
+  ExecApi& api = program_->api();
+  const bool is_table = !facts_.api_offer.is_null();
+  // In real time each run of a plain adapter has its own keys, and touches no others.
+  const bool is_decided =
+      facts_.veto ? file_.simulate || !facts_.veto->empty() || !is_table : false;
+  if (!is_decided && (is_table || file_.simulate)) {
+    api.veto_disposable(kUndecided);
+    const RunInfo run = probe_run(++probes_, kProbeWait, facts_.api_offer);
+    Result<void> served = await([&] { return try_harmless_read(*program_, run); });
+    if (served.has_value()) served = await_service();
+    if (served.has_error()) return served;
+    const std::string veto = is_table ? data_probe_.look_into(*program_, run, file_.simulate)
+                             : earlier_probe != 0 && shows_probe(earlier_probe)
+                                 ? kDataOutliveClusters
+                                 : "";
+    if (veto == kDataOutliveClusters) facts_.data_elsewhere = veto;
+    const bool is_open = is_table ? data_probe_.awaits_next_cluster() : earlier_probe == 0;
+    if (!is_open) facts_.veto = veto;
+  }
+  api.veto_disposable(facts_.veto.value_or(kUndecided));
+  return {};
+}
+
 // A program that connects before it says hello may fail until the first election is over.
 Result<void> ClusterBackend::start_program() {
   SteadyRuntime clock;
@@ -59,7 +100,6 @@ Result<void> ClusterBackend::start_program() {
       auto started = start_adapter();
       if (started.has_value()) {
         program_ = *std::move(started);
-        program_->api().declare_disposable();
         return {};
       }
       if (const auto dead = nodes_->died()) return Error(ErrorCode::kUnavailable, *dead);
@@ -116,11 +156,15 @@ void ClusterBackend::take_declaration() {
 }
 
 Result<void> ClusterBackend::await_service() {
+  return await([this] { return probe(); });
+}
+
+Result<void> ClusterBackend::await(const std::function<Result<void>()>& is_served) {
   SteadyRuntime clock;
   RetryPauses retries(clock, file_.start_timeout);
   try {
     while (true) {
-      const Result<void> served = probe();
+      const Result<void> served = is_served();
       if (served.has_value()) return served;
       if (const auto dead = nodes_->died()) return Error(ErrorCode::kUnavailable, *dead);
       if (!process_is_interrupted && retries.pause()) continue;
@@ -146,7 +190,7 @@ Result<void> ClusterBackend::probe() {
 // `earlier_probe` was written to another cluster, which had other data directories.
 Result<void> ClusterBackend::locate_data(std::uint64_t earlier_probe) {
   if (shows_probe(earlier_probe)) {
-    facts_.data_elsewhere = "a value outlived the removal of {data}";
+    facts_.data_elsewhere = kDataOutliveClusters;
     return {};
   }
   const Result<bool> changes = probe_changes_data();

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -12,6 +13,7 @@
 
 #include "adapters/hosts/cluster/cluster_file.h"
 #include "adapters/hosts/cluster/cluster_nodes.h"
+#include "adapters/hosts/cluster/cluster_probe.h"
 #include "adapters/hosts/exec/exec_backend.h"
 #include "harness/faults/proxied.h"
 #include "harness/store/has_blind_spots.h"
@@ -33,6 +35,8 @@ struct ClusterFacts {
   /// Why the data are not in {data}; empty if they are. None before the first watched start.
   std::optional<std::string> data_elsewhere{};
   bool uses_proxy = false;  // the adapter's connections go through it
+  /// Why the cluster is not disposable; empty if it is. None until that is known.
+  std::optional<std::string> veto{};
 };
 
 /// The nodes of a cluster file, and the adapter program through which clients reach them.
@@ -62,7 +66,8 @@ class ClusterBackend : public Backend,
   [[nodiscard]] const ClusterFacts& facts() const { return facts_; }
 
   /// Starts new nodes and the program, and waits until a write succeeds and every node can be read.
-  /// Nothing else may be called before it has succeeded once.
+  /// Nothing else may be called before it has succeeded once. The first call may start two clusters
+  /// in turn, to see whether data outlive one.
   [[nodiscard]] Result<void> start(bool watched = false);
 
   [[nodiscard]] BackendDeclaration declare() const override { return facts_.declared; }
@@ -103,6 +108,11 @@ class ClusterBackend : public Backend,
   [[nodiscard]] std::optional<std::string> interference() const override;
   [[nodiscard]] std::vector<ServerLog> server_logs() const override;
   [[nodiscard]] std::optional<std::string> blind_spot() const override;
+
+  /// Removes the keys of the last run, if the cluster is not disposable.
+  void remove_keys() {
+    if (program_ != nullptr && program_->api().has_left_keys()) program_->api().remove_keys();
+  }
 
   [[nodiscard]] Time reset_limit() const override;
   [[nodiscard]] Time recovery_limit() const override;
@@ -146,9 +156,12 @@ class ClusterBackend : public Backend,
   [[nodiscard]] bool has_failed_file_calls() const override { return has_failed_file_calls_; }
 
  private:
+  [[nodiscard]] Result<void> start_once(bool watched);
   [[nodiscard]] Result<void> start_program();
+  [[nodiscard]] Result<void> decide_ownership(std::uint64_t earlier_probe);
   [[nodiscard]] Result<std::unique_ptr<ExecBackend>> start_adapter() const;
   void take_declaration();
+  [[nodiscard]] Result<void> await(const std::function<Result<void>()>& is_served);
   [[nodiscard]] Result<void> await_service();
   [[nodiscard]] Result<void> probe();
   [[nodiscard]] bool shows_probe(std::uint64_t number);
@@ -180,6 +193,7 @@ class ClusterBackend : public Backend,
   ClusterFacts facts_;
   std::unique_ptr<ClusterNodes> nodes_{};  // both are null after a `start` that failed
   std::unique_ptr<ExecBackend> program_{};
+  ClusterProbe data_probe_{};
   FileSystem file_system_ = FileSystem::kJournal;
   std::uint64_t probes_ = 0;
   std::uint64_t served_probe_ = 0;  // the last one that succeeded

@@ -17,11 +17,8 @@ namespace {
   std::_Exit(write_all(STDOUT_FILENO, to_bytes(reply)) == 0 ? EXIT_SUCCESS : EXIT_FAILURE);
 }
 
-// The second start looks for the data, which takes an earlier cluster.
 GuestReply find_facts(ClusterBackend& cluster) {
-  Result<void> started = cluster.start();
-  if (started && cluster.failover_traits().kinds.contains(FaultKind::kPowerLoss))
-    started = cluster.start(true);
+  const Result<void> started = cluster.start();
   return started ? GuestReply{.facts = cluster.facts()} : GuestReply{.error = started.error().text};
 }
 
@@ -41,6 +38,7 @@ std::vector<GuestReply::Log> logs_of(const ClusterBackend& cluster) {
   const Plan& plan = loaded->plan;
   Runner runner(cluster, {.settings = request.settings,
                           .grounding = request.grounding,
+                          .instance = request.instance,
                           .times = request.times,
                           .limits = request.limits,
                           .asked = request.asked});
@@ -53,6 +51,7 @@ std::vector<GuestReply::Log> logs_of(const ClusterBackend& cluster) {
   run.network_log = runner.network_log();
   if (const FaultTimeline* const timeline = runner.fault_timeline()) run.timeline = *timeline;
   reply.logs = logs_of(cluster);
+  cluster.remove_keys();
   reply.secrets = known_secrets();
   exit_with(reply);
 }

@@ -23,6 +23,7 @@ struct GuestRequest {
   std::optional<CascadeTimes> times{};
   ThreadsLimits limits{};
   RunLimits asked{};
+  std::string instance = RunnerOptions{}.instance;
 };
 
 struct GuestReply {

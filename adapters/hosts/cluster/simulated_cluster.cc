@@ -10,10 +10,12 @@
 #include "adapters/hosts/cluster/simulation_inputs.h"
 #include "adapters/hosts/virtual_time/kept_inputs.h"
 #include "adapters/hosts/virtual_time/requests.h"
+#include "harness/run/fresh_name.h"
 #include "harness/run/inconclusive.h"
 #include "harness/run/interrupted.h"
 #include "harness/support/files/files.h"
 #include "harness/support/secrets.h"
+#include "harness/support/text/hex_hash.h"
 #include "harness/support/text/shell_word.h"
 #include "harness/workload/plan/plan_file.h"
 
@@ -91,16 +93,18 @@ RemoteRun SimulatedCluster::run(const Plan& plan, const RunnerOptions& options,
     note_progress();
     return !process_is_interrupted && (options.stop == nullptr || !*options.stop);
   };
-  SimulatedRequest done = simulate_cluster(file(), path_,
-                                           {{},
-                                            facts(),
-                                            plan_to_json(plan),
-                                            options.settings,
-                                            options.grounding,
-                                            options.times,
-                                            options.limits,
-                                            options.asked},
-                                           plan.seed, goes_on);
+  GuestRequest request{{},
+                       facts(),
+                       plan_to_json(plan),
+                       options.settings,
+                       options.grounding,
+                       options.times,
+                       options.limits,
+                       options.asked};
+  // All runs have the same keys, so that they replay exactly, unless they may meet each other's
+  // data.
+  if (facts().veto != "") request.instance = hex_hash(fresh_name(options.instance));
+  SimulatedRequest done = simulate_cluster(file(), path_, std::move(request), plan.seed, goes_on);
   outcome_ = std::move(done.outcome);
   logs_.clear();
   RemoteRun run;

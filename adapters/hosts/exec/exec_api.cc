@@ -154,9 +154,20 @@ void ExecApi::finish_run() {
   if (!emptied) warn_once("the store could not be emptied after a run: " + emptied.error().text);
 }
 
-void ExecApi::declare_disposable() {
-  is_in_cluster_ = true;
-  if (guard_) guard_->declare_disposable();
+void ExecApi::declare_disposable() { veto_disposable({}); }
+
+void ExecApi::veto_disposable(std::string why) {
+  remove_keys();
+  is_in_cluster_ = why.empty();
+  if (guard_) guard_->declare_cluster(std::move(why));
+}
+
+bool ExecApi::probe_folder(const RunInfo& run,
+                           const std::function<Result<void>()>& reset_in_new_folder) {
+  return guard_ && run.api_options &&
+         guard_->probe_folder(run, reset_in_new_folder, [this](std::span<ApiCall> calls) {
+           return send_between_runs(calls);
+         });
 }
 
 void ExecApi::warn_once(const std::string& text) {

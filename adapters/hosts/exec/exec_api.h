@@ -62,6 +62,12 @@ class ExecApi final : public OffersApi {
 
   /// For the store of a cluster that the harness has started.
   void declare_disposable();
+  /// For one that may hold data of others, for this reason.
+  void veto_disposable(std::string why);
+  /// As StoreGuard::probe_folder.
+  bool probe_folder(const RunInfo& run, const std::function<Result<void>()>& reset_in_new_folder);
+  /// Makes calls on the open store exactly as given, outside any run.
+  [[nodiscard]] Result<std::size_t> send_between_runs(std::span<ApiCall> calls);
   /// Makes this the connection to one more process on the stores of `first`.
   void share_store_of(const ExecApi& first) {
     guard_ = first.guard_;
@@ -81,7 +87,6 @@ class ExecApi final : public OffersApi {
                                          bool stops = false);
   [[nodiscard]] Result<std::size_t> send_guarded(std::uint64_t session, std::span<ApiCall> calls,
                                                  Time wait);
-  [[nodiscard]] Result<std::size_t> send_between_runs(std::span<ApiCall> calls);
   void warn_once(const std::string& text);
   [[nodiscard]] bool replaces_process(const Invocation& call) const;
   [[nodiscard]] ApiCall as_program_takes(ApiCall call) const;

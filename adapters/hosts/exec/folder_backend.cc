@@ -79,6 +79,7 @@ void FolderBackend::opened(ExecSession& session, std::uint64_t number, const Cli
 Result<void> FolderBackend::reset(const RunInfo& run) {
   static_cast<void>(take_listed());
   api().remove_keys();
+  probe_for_data_elsewhere(run);
   has_reused_process_ = may_reuse_process_ && reuse_process(run);
   may_reuse_process_ = false;
   if (!has_reused_process_) {
@@ -89,6 +90,22 @@ Result<void> FolderBackend::reset(const RunInfo& run) {
   if (has_reused_process_) return {};
   mounts_ = 0;
   return begin_run(run);
+}
+
+// The stores of the probe take turns in one process if they can.
+void FolderBackend::probe_for_data_elsewhere(const RunInfo& run) {
+  bool is_of_probe = false;
+  const bool has_probed = api().probe_folder(run, [&]() -> Result<void> {
+    watched_folder().observe(nullptr);
+    const bool follows_run = !std::exchange(is_of_probe, true);
+    if (!api().needs_new_process() && reuse_process(run)) return {};
+    follows_run ? finish_test() : close_sound_store();
+    mounts_ = 0;
+    return begin_run(run);
+  });
+  if (has_probed && api().needs_new_process()) take_down();
+  // The removal of the probe's key may be saved only then.
+  if (has_probed && !may_reuse_process_) close_sound_store();
 }
 
 void FolderBackend::finish_test() {

@@ -53,6 +53,7 @@ class FolderBackend final : public ExecBackend, public FolderDamage, public Take
   [[nodiscard]] Maker maker_with_threads(std::string_view mode) const override;
 
  private:
+  void probe_for_data_elsewhere(const RunInfo& run);
   /// Lets the process of a test run its teardown, unless a fault has damaged its store.
   void finish_test();
   [[nodiscard]] std::string run_id() const override { return kRunId; }

@@ -164,6 +164,12 @@ Result<void> FolderCuts::begin_run(const RunInfo& run) {
   return ready;
 }
 
+void FolderCuts::close_sound_store() {
+  if (!closes_ || process_.end() || may_exit() || has_lost_control()) return;
+  static_cast<void>(folder_->disarm());
+  static_cast<void>(close_store(process_.stretched(kCleanCloseWait)));
+}
+
 void FolderCuts::take_down() {
   gate_.close();
   process_.kill();

@@ -89,7 +89,9 @@ class FolderCuts : public PowerLosable, public OwnsFolder {
   [[nodiscard]] FaultPowers with_cuts(FaultPowers inherited, const FaultPowers& own) const;
   /// Starts a new process on an empty folder.
   [[nodiscard]] Result<void> begin_run(const RunInfo& run);
-  /// The part of that which does not concern the process.
+  /// Lets the store close, and with that save what it has, unless it is damaged or gone.
+  void close_sound_store();
+  /// The part of `begin_run` which does not concern the process.
   void forget_cuts(const RunInfo& run);
   /// Whether the cut that was aimed last waits for a file call in the background.
   [[nodiscard]] bool awaits_rename() const { return awaits_rename_; }

@@ -68,9 +68,14 @@ Result<void> TurnsBackend::reset(const RunInfo& run) {
   // With other options than last time, the guard may look for foreign data. A replay might not make
   // those calls, so they get a process of their own.
   if (run.api_options && run.api_options != last_options_) {
-    forget_run();
     last_options_.reset();
-    if (Result<void> begun = begin_run(run); !begun) return begun;
+    const auto begin_in_new_folder = [&] {
+      close_sound_store();
+      forget_run();
+      return begin_run(run);
+    };
+    api().probe_folder(run, begin_in_new_folder);
+    if (Result<void> begun = begin_in_new_folder(); !begun) return begun;
     // The process is killed after the run, and could not remove its keys.
     if (const auto access = StoreAccess::recorded_in(offer_of_last_run(api())); !access.is_owned) {
       return Error(

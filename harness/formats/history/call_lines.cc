@@ -192,6 +192,7 @@ std::string api_call_line(const ApiCall& call) {
   if (call.reply.revision) json.key("revision").raw(Datum::of_number(*call.reply.revision).json());
   if (call.node) json.key("node").number(*call.node);
   if (call.was_repeated) json.key("repeated").raw("true");
+  if (call.kept_connection) json.key("kept_connection").raw("true");
   if (call.outlasted_lag) json.key("outlasted_lag").raw("true");
   if (call.reply.returned_ms != 0) {
     const Datum called = Datum::of_number(call.reply.called_ms);
@@ -228,6 +229,7 @@ Attempt<ApiCall> parse_api_call_line(std::string_view line) {
     if (json["node"].parsed().is_number())
       call.node = static_cast<std::uint32_t>(json["node"].number(0, kRealTimeNodesMax - 1));
     call.was_repeated = json["repeated"].flag();
+    call.kept_connection = json["kept_connection"].flag();
     call.outlasted_lag = json["outlasted_lag"].flag();
     call.reply.fatal = implied_fatal_end(call.reply);
     if (const JsonNode fatal = json["fatal"];

@@ -182,6 +182,8 @@ class Recorder {
   [[nodiscard]] bool retract_api_call();
   /// Sets ApiCall::was_repeated and `outlasted_lag` of the last call of a table.
   void note_repeated(bool outlasted_lag);
+  /// Sets ApiCall::kept_connection of `made`, if it is a call of a table.
+  void note_kept_connection(const ClientCall& made);
   /// Of the call with this start: which node it went to; that no fault explains its error.
   void note_node(Position call, std::string node);
   void note_unexplained(Position call);

@@ -219,6 +219,13 @@ void Recorder::note_repeated(bool outlasted_lag) {
   history_.api_calls.back().outlasted_lag = outlasted_lag;
 }
 
+void Recorder::note_kept_connection(const ClientCall& made) {
+  const auto lock = guard();
+  std::vector<ApiCall>& calls = history_.api_calls;
+  const auto call = std::ranges::find(calls.rbegin(), calls.rend(), made.start, &ApiCall::start);
+  if (call != calls.rend()) call->kept_connection = true;
+}
+
 // A listing returned `names`, and no value for the key of `read`.
 Observed Recorder::answered_by_name(OperationIndex read, const std::vector<std::string>& names) {
   const Operation listing = history_.operations[read];

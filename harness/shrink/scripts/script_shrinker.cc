@@ -437,6 +437,7 @@ class ScriptShrinker {
       edit(base);
       if (base != trials_.base()) trials_.attempt(base, script());
     };
+    attempt([](Plan& base) { base.keeps_connections = false; });
     attempt([](Plan& base) {
       base.choices.emplace();
       base.clock_offsets_ms.clear();

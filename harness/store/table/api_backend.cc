@@ -21,6 +21,7 @@
 #include "harness/store/table/plain_store.h"
 #include "harness/store/table/user_code.h"
 #include "harness/support/files/store_lock.h"
+#include "harness/workload/table/foreign_data.h"
 #include "harness/workload/table/offer.h"
 #include "harness/workload/table/pools.h"
 #include "harness/workload/table/revisions.h"

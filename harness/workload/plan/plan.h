@@ -179,6 +179,11 @@ struct Plan {
   bool keeps_page_cache = false;
   /// Once its nodes have had so many events, the script goes on with its ending. 0: no limit.
   std::uint32_t network_events_max = 0;
+  /// It was saved by a release whose keys could have a short prefix; see RunInfo::saved_prefix.
+  bool may_have_short_prefix = false;
+  /// A client goes on with its connection after a network error, as applications do, until a second
+  /// call on it fails. Otherwise it connects again at once.
+  bool keeps_connections = false;
   bool operator==(const Plan&) const = default;
 };
 

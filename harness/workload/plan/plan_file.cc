@@ -144,6 +144,7 @@ Json shape_to_json(const Plan& plan) {
   if (plan.records_calls && plan.script.empty()) json["records_calls"] = true;
   if (plan.interrupts_calls) json["interrupts_calls"] = true;
   if (plan.keeps_page_cache) json["keeps_page_cache"] = true;
+  if (plan.keeps_connections) json["keeps_connections"] = true;
   if (plan.network_events_max != 0) json["network_events_max"] = plan.network_events_max;
   if (plan.simulation_rules > 1) json["simulation_rules"] = plan.simulation_rules;
   if (!plan.script.empty()) {
@@ -155,6 +156,8 @@ Json shape_to_json(const Plan& plan) {
   if (!plan.options.empty()) json["options"] = plan.options;
   if (is_of_api(plan.script) && plan.store != StoreNeed::kUnstated) {
     json["store"] = plan.store == StoreNeed::kAny ? "any" : "disposable";
+    if (plan.store == StoreNeed::kAny && plan.choices && !plan.may_have_short_prefix)
+      json["long_prefix"] = true;
   }
   if (plan.tries != 0) json["tries"] = plan.tries;
   if (plan.choices) json["choices"] = *plan.choices;
@@ -252,6 +255,7 @@ void read_members(JsonMembers<> json, LoadedPlan& loaded) {
   plan.records_calls = json["records_calls"].flag();
   plan.interrupts_calls = json["interrupts_calls"].flag();
   plan.keeps_page_cache = json["keeps_page_cache"].flag();
+  plan.keeps_connections = json["keeps_connections"].flag();
   if (const JsonNode rules = json["simulation_rules"])
     plan.simulation_rules = static_cast<std::uint32_t>(rules.number(1, kSimulationRules));
   json["network_events_max"].read(plan.network_events_max);
@@ -271,6 +275,8 @@ void read_members(JsonMembers<> json, LoadedPlan& loaded) {
   } else if (is_of_api(plan.script)) {
     plan.store = StoreNeed::kUnstated;
   }
+  plan.may_have_short_prefix = !json["long_prefix"].flag() && plan.choices &&
+                               is_of_api(plan.script) && plan.store != StoreNeed::kDisposable;
   if (const JsonNode text = json["program"]) {
     const Attempt<CallProgram> program = parse_program(text.text());
     if (program) plan.program = *program;

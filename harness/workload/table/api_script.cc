@@ -15,6 +15,7 @@
 #include "harness/workload/table/burst_draws.h"
 #include "harness/workload/table/call_draws.h"
 #include "harness/workload/table/chain_draws.h"
+#include "harness/workload/table/client_restarts.h"
 #include "harness/workload/table/cluster_draws.h"
 #include "harness/workload/table/damage_draws.h"
 #include "harness/workload/table/effect_draws.h"
@@ -574,6 +575,7 @@ std::size_t draw_api_script(const PlanOptions& options, const ApiMenu& menu, Pla
   if (plan.script.empty()) {
     plan.script.push_back({.verb = Verb::kInvoke, .invocation = {ApiVerb::kClose}});
   }
+  draw_kept_connections(menu.offer, plan);
   plan.events = static_cast<std::uint32_t>(plan.script.size());
   plan.store = menu.contract.is_owned ? StoreNeed::kDisposable : StoreNeed::kAny;
   return maker.key_count();

@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "harness/workload/plan/script_rules.h"
+#include "harness/workload/plan/shape_draws.h"
+#include "harness/workload/plan/split_mix.h"
 
 namespace causalcheck {
 namespace {
@@ -51,6 +53,16 @@ void restart_clients(const model::Contract& contract, Plan& plan) {
     }
     plan.script.push_back(std::move(entry));
   }
+}
+
+// A client library may replace a broken socket in silence. Its transactions, watches and messages
+// in flight are then gone, which is no bug, so scripts with handles get new connections.
+void draw_kept_connections(const TableOffer& offer, Plan& plan) {
+  constexpr std::uint32_t kRunsPerRenewingRun = 4;
+  const auto has_handle = [](const ScriptEntry& entry) { return entry.invocation.handle != 0; };
+  plan.keeps_connections = offer.connects && !offer.network && !plan.faults.empty() &&
+                           std::ranges::none_of(plan.script, has_handle) &&
+                           !ShapeDraws(split_mix(plan.seed) + 42).one_in(kRunsPerRenewingRun);
 }
 
 }  // namespace causalcheck

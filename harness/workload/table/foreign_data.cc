@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "harness/support/text/hex_hash.h"
 #include "harness/workload/table/arguments.h"
+#include "harness/workload/table/pools.h"
 
 namespace causalcheck {
 namespace {
@@ -26,6 +28,28 @@ bool may_show_probe_key(const ApiCall& call) {
   if (rows_shown(call) != 1 || verb == ApiVerb::kGet || verb == ApiVerb::kLength) return false;
   const Datum& row = call.reply.result.at(0);
   return !lists_rows(verb) || (row.is_list() ? row.at(0) : row).text().starts_with("causalcheck");
+}
+
+// The probes of libraries and marks have the first word in their keys, and those of clusters the
+// second.
+bool exceeds_all_probes(const ApiCall& call) {
+  const auto is_of_others = [](const Datum& row) {
+    const Datum& key = row.is_list() ? row.at(0) : row;
+    return key.text().find("causalcheck") == std::string::npos &&
+           key.text().find("probe-") == std::string::npos && key.number() < kProbeNumber;
+  };
+  const ApiVerb verb = call.invocation.verb;
+  return verb == ApiVerb::kLength ||
+         (lists_rows(verb) && std::ranges::any_of(call.reply.result.items(), is_of_others));
+}
+
+/// The keys to try for a mark. Jobs may probe one store at the same time, so each mark has its own.
+std::vector<Datum> keys_for_mark(const ContractTerms& contract, const std::string& name) {
+  constexpr std::size_t kDigits = 6;
+  const std::string hash = hex_hash(name), digits = hash.substr(0, kDigits);
+  if (contract.has_number_keys)
+    return {Datum::of_number(kProbeNumber + 1 + std::stoi(digits, nullptr, 16))};
+  return {"causalcheck" + hash, "cc" + digits};  // the second is for a store of short keys
 }
 
 std::vector<Invocation> counting_calls(const StoreAccess& store) {
@@ -70,6 +94,7 @@ Result<void> look_into(const Datum& space, const StoreAccess& store, const std::
       }
       if (rows_shown(call) <= 0) continue;
       found.exceeds_probe_key = found.exceeds_probe_key || !may_show_probe_key(call);
+      found.exceeds_all_probes = found.exceeds_all_probes || exceeds_all_probes(call);
       has_keys = has_keys || row.reach != ApiReach::kQueue;
       found.is_large = found.is_large || rows_shown(call) > kForeignRowsListedMax;
       found.sign = std::string(row.name) + " shows data in a new store";
@@ -138,6 +163,11 @@ Result<std::vector<ApiCall>> send_all(const std::vector<Invocation>& invocations
   return calls;
 }
 
+std::vector<Datum> spaces_of_runs(const TableOffer& offer) {
+  if (!offer.has_namespaces || offer.is_in_folder) return {Datum()};
+  return {Datum(), "a", "ab", "b"};
+}
+
 Result<ForeignData> look_for_data(const StoreAccess& store, const std::vector<Datum>& spaces,
                                   const std::vector<Datum>& keys, const SendCalls& send) {
   ForeignData found;
@@ -148,6 +178,34 @@ Result<ForeignData> look_for_data(const StoreAccess& store, const std::vector<Da
     found.is_certain = found.is_large = found.exceeds_probe_key = true;
   }
   return found;
+}
+
+Result<Datum> leave_mark(const std::string& name, const StoreAccess& store, const SendCalls& send) {
+  const ContractTerms& contract = store.offer.contract;
+  for (const Datum& key : keys_for_mark(contract, name)) {
+    const auto get = store.call_of(ApiVerb::kGet, {key});
+    const auto put = store.call_of(ApiVerb::kPut, {key, plain_value(contract.values, 1)});
+    if (!get || !put) break;
+    Result<std::vector<ApiCall>> made = send_all({*get}, send);
+    if (made.has_error()) return made.error();
+    if (rows_shown(made->front()) > 0) continue;
+    if (made = send_all({*put}, send); made.has_error()) return made.error();
+    if (made->front().reply.is_ok()) return key;
+  }
+  return Datum();
+}
+
+Result<bool> take_mark(const Datum& mark, const StoreAccess& store, const SendCalls& send) {
+  const std::optional<Invocation> get = store.call_of(ApiVerb::kGet, {mark});
+  if (!get) return false;
+  const Result<std::vector<ApiCall>> made = send_all({*get}, send);
+  if (made.has_error()) return made.error();
+  const ApiCall& read = made->front();
+  if (!read.reply.is_ok()) return Error(ErrorCode::kRejected, read.reply.result.text());
+  if (read.reply.result != plain_value(store.offer.contract.values, 1)) return false;
+  // The runs make the same call, and report its errors.
+  if (const auto removal = store.removal_of(mark)) static_cast<void>(send_all({*removal}, send));
+  return true;
 }
 
 bool drop_foreign_rows(ApiCall& call, const std::string& prefix) {

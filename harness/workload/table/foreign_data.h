@@ -13,6 +13,9 @@
 
 namespace causalcheck {
 
+/// The key with which a probe compares two stores whose keys are numbers.
+inline constexpr double kProbeNumber = 914'237'061;
+
 /// Makes calls exactly as given; otherwise as OffersApi::make_calls.
 using SendCalls = std::function<Result<std::size_t>(std::span<ApiCall>)>;
 
@@ -30,7 +33,12 @@ struct ForeignData {
   bool covers_queue = false;  // its length has
   /// It shows more than the one key that a library's probe leaves in a store without a delete.
   bool exceeds_probe_key = false;
+  /// Its queue has a message, or it lists a key that no probe of CausalCheck can have written.
+  bool exceeds_all_probes = false;
 };
+
+/// The namespaces that runs use, and null for the store itself.
+[[nodiscard]] std::vector<Datum> spaces_of_runs(const TableOffer& offer);
 
 /// Reads the counts and listings of a new store, in each of `spaces`. Where it has no listing, it
 /// gets `keys`. Errors: as of `send_all`.
@@ -38,6 +46,15 @@ struct ForeignData {
                                                 const std::vector<Datum>& spaces,
                                                 const std::vector<Datum>& keys,
                                                 const SendCalls& send);
+
+/// Puts a *mark*: a new key, which had no value. A later store that shows it shares its data with
+/// this one. The key follows from `name`. Returns it, or null if the store has taken none.
+/// Errors: as of `send_all`.
+[[nodiscard]] Result<Datum> leave_mark(const std::string& name, const StoreAccess& store,
+                                       const SendCalls& send);
+/// Whether the store shows `mark`, which is then removed. Errors: also if the read is refused.
+[[nodiscard]] Result<bool> take_mark(const Datum& mark, const StoreAccess& store,
+                                     const SendCalls& send);
 
 /// Takes the rows without `prefix` out of the result of `call`. True if there were any. If the rest
 /// cannot be checked, the call becomes skipped.

@@ -65,7 +65,8 @@ bool is_disposable_by_flag() {
 }
 
 StoreAccess StoreAccess::recorded_in(const TableOffer& offer) {
-  return {offer.is_owned, offer.is_alone, offer.is_crowded, offer.veto, offer};
+  return {offer.is_owned, offer.is_alone, offer.is_crowded,
+          offer.veto,     offer,          offer.json["other_keys"].is_true()};
 }
 
 Datum StoreAccess::recorded() const {
@@ -80,7 +81,8 @@ Datum StoreAccess::recorded() const {
   if (is_owned) return told.with("crowded", Datum::of_boolean(true));  // its counts are skipped
   return told.with("alone", Datum::of_boolean(is_alone))
       .with("crowded", Datum::of_boolean(is_crowded))
-      .with("veto", veto.empty() ? Datum() : Datum(veto));
+      .with("veto", veto.empty() ? Datum() : Datum(veto))
+      .with("other_keys", has_other_keys ? Datum::of_boolean(true) : Datum());
 }
 
 const char* StoreAccess::obstacle_to(const Invocation& call) const {
@@ -116,7 +118,7 @@ std::string StoreAccess::remedy() const {
            "or pass --disposable";
   }
   return "the store is not taken as disposable, since " + veto +
-         "; make a new, empty one for each run, with folder or name";
+         "; make a new, empty one for each run, with folder or name, or in a cluster with {data}";
 }
 
 std::map<std::string, std::string> StoreAccess::other_gaps() const {

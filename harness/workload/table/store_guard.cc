@@ -21,11 +21,20 @@ bool is_keyless(ApiVerb verb) {
   return verb == ApiVerb::kSize || verb == ApiVerb::kCount || verb == ApiVerb::kValues;
 }
 
-/// The prefix of `run` in a store that may be the user's. The id of a run in a folder or a
+/// The prefix of a run in a store that may be the user's. The id of a run in a folder or a
 /// simulation is so short that keys of the user could begin with it.
-std::string long_prefix(const RunInfo& run) {
+std::string long_prefix(const std::string& id) {
   constexpr std::string_view kFiller = "-causalcheck-7c1e94b2d5f30a8";  // as long as other ids
-  return (run.id + std::string(kFiller)).substr(0, std::max(run.id.size(), kFiller.size())) + 'm';
+  return (id + std::string(kFiller)).substr(0, std::max(id.size(), kFiller.size())) + 'm';
+}
+
+const std::string& unique_id_of(const RunInfo& run) {
+  return run.unique_id.empty() ? run.id : run.unique_id;
+}
+
+bool has_choices(const RunInfo& run) {
+  return run.api_options &&
+         std::ranges::any_of(*run.api_options, [](const auto& one) { return one.second != 0; });
 }
 
 }  // namespace
@@ -37,11 +46,26 @@ StoreGuard::StoreGuard(const TableOffer& offer)
       is_apart_(offer.is_apart.value_or(offer.is_disposable || is_disposable_by_flag())),
       is_reused_(is_declared_ && !is_in_folder_ && !is_apart_) {}
 
+void StoreGuard::declare_cluster(std::string veto) {
+  is_declared_ = true;
+  is_ours_ = is_reused_ = veto.empty();
+  veto_of_cluster_ = std::move(veto);
+  by_options_.clear();
+  known_ = nullptr;
+}
+
+StoreGuard::Known& StoreGuard::known_for(const RunInfo& run) {
+  return by_options_[run.api_options.value_or(std::map<std::string, std::uint32_t>())];
+}
+
+// All runs in a folder or a simulation have one id. Stores that share their data need more.
+const std::string& StoreGuard::id_of(const RunInfo& run) const {
+  return is_apart() ? run.id : unique_id_of(run);
+}
+
 Result<void> StoreGuard::open_store(const RunInfo& run, const Open& open, const SendCalls& send) {
-  auto* const known =
-      &by_options_[run.api_options.value_or(std::map<std::string, std::uint32_t>())];
-  // All runs of a folder store or a simulation have one id.
-  if (known == known_ && run.id == run_id_) {
+  Known* const known = &known_for(run);
+  if (known == known_ && id_of(run) == run_id_ && run.saved_prefix == saved_prefix_) {
     const Result<Datum> opened = open(access_.is_owned ? "" : prefix_);
     return opened.has_error() ? Result<void>(opened.error()) : Result<void>();
   }
@@ -52,10 +76,15 @@ Result<void> StoreGuard::open_store(const RunInfo& run, const Open& open, const 
   decide(run);
   bool is_open = false;
   if (needs_probe(run)) {
-    const std::string first = is_in_folder_ ? prefix_ : run.id + 'm';
-    if (const Result<void> opened = open_with(open, first); !opened) return opened;
+    const std::string first = is_in_folder_ ? prefix_ : long_prefix(run.id);
+    const auto open_for_probe = [&] { return open_with(open, first); };
+    if (const Result<void> opened = open_for_probe(); !opened) return opened;
     if (const Result<void> probed = probe(run, send); !probed) return probed;
-    if (const Result<void> probed = probe_sharing(run, open, send); !probed) return probed;
+    // With the default options, the probes of later runs see what a store that counts keys keeps.
+    if (!is_in_folder_ && (has_choices(run) || !known_->foreign.covers_keys)) {
+      if (const Result<void> probed = probe_sharing(run, open_for_probe, send); !probed)
+        return probed;
+    }
     decide(run);
     // A second store in the same folder would not be a new one.
     is_open = is_in_folder_ && prefix_ == first && !access_.offer.connects;
@@ -69,7 +98,8 @@ Result<void> StoreGuard::open_store(const RunInfo& run, const Open& open, const 
   StoreAccess told = access_;
   told.offer.json = scrubbed_offer_;
   offer_of_run_ = told.recorded();
-  run_id_ = run.id;
+  run_id_ = id_of(run);
+  saved_prefix_ = run.saved_prefix;
   transaction_ = {};
   return {};
 }
@@ -130,37 +160,44 @@ Result<void> StoreGuard::probe(const RunInfo& run, const SendCalls& send) {
                                                                            : Result<void>();
 }
 
-// The adapter has compared two stores only with the default options. Another choice may open a
-// file or a server that outlives its store.
-Result<void> StoreGuard::probe_sharing(const RunInfo& run, const Open& open,
+// The adapter has compared two stores only with the default options, and while both were open.
+// Another choice may open a file or a server that outlives its store, and a store may write its
+// data only when it is closed.
+Result<void> StoreGuard::probe_sharing(const RunInfo& run,
+                                       const std::function<Result<void>()>& open_another,
                                        const SendCalls& send) {
-  const bool has_choices =
-      run.api_options &&
-      std::ranges::any_of(*run.api_options, [](const auto& option) { return option.second != 0; });
-  if (!has_choices || !is_declared_ || !is_apart() || is_in_folder_ || is_ours_ ||
-      known_->probes > 1 || known_->has_probe_failed || !known_->foreign.sign.empty()) {
+  const bool may_write = is_declared_ || !access_.offer.contract.has_number_keys;
+  if (std::exchange(known_->is_sharing_probed, true) || !is_apart() || is_ours_ || !may_write ||
+      known_->has_probe_failed) {
     return {};
   }
-  const ContractTerms& contract = access_.offer.contract;
-  const std::string prefix = long_prefix(run);
-  const Datum key = contract.has_number_keys ? Datum::of_number(kProbeNumber) : Datum(prefix + 'a');
-  const Datum value = plain_value(contract.values, 1);
-  const std::optional<Invocation> put = access_.call_of(ApiVerb::kPut, {key, value});
-  const std::optional<Invocation> get = access_.call_of(ApiVerb::kGet, {key});
-  if (!put || !get) return {};
-
-  Result<std::vector<ApiCall>> made = send_all({*put}, send);
-  if (made.has_value()) {
-    if (const Result<void> opened = open_with(open, prefix); !opened) return opened;
-    made = send_all({*get}, send);
-  }
-  known_->shares_data = made.has_value() && made->front().reply.result == value;
-  if (const auto removal = access_.removal_of(key); removal && known_->shares_data) {
-    made = send_all({*removal}, send);
-  }
   // The runs make the same calls, and report their errors.
-  return made.has_error() && made.error().code != ErrorCode::kRejected ? Result<void>(made.error())
-                                                                       : Result<void>();
+  const auto unless_refused = [](const Error& error) {
+    return error.code == ErrorCode::kRejected ? Result<void>() : Result<void>(error);
+  };
+  const Result<Datum> mark = leave_mark(unique_id_of(run), access_, send);
+  if (mark.has_error()) return unless_refused(mark.error());
+  if (mark->is_null()) return {};
+  if (const Result<void> opened = open_another(); !opened) return opened;
+  const Result<bool> is_shown = take_mark(*mark, access_, send);
+  if (is_shown.has_error()) return unless_refused(is_shown.error());
+  known_->shares_data = *is_shown;
+  return {};
+}
+
+// Whatever fails here fails again in the run, which reports it.
+bool StoreGuard::probe_folder(const RunInfo& run,
+                              const std::function<Result<void>()>& open_in_new_folder,
+                              const SendCalls& send) {
+  Known& known = known_for(run);
+  if (!is_in_folder_ || !is_apart_ || known.is_sharing_probed) return false;
+  if (open_in_new_folder().has_value())
+    static_cast<void>(probe_sharing(run, open_in_new_folder, send));
+  known.is_sharing_probed = true;
+  // A saved plan was made in a store that had been looked into, so the run's own store is too.
+  if (!known.has_probe_failed) known.probes = 0;
+  run_id_.clear();
+  return true;
 }
 
 Result<void> StoreGuard::look_after_removal(const RunInfo& run, const SendCalls& send) {
@@ -178,8 +215,8 @@ Result<void> StoreGuard::look_after_removal(const RunInfo& run, const SendCalls&
 }
 
 Result<void> StoreGuard::look(const RunInfo& run, const SendCalls& send) {
-  std::set<Datum> spaces{Datum()};
-  if (access_.offer.has_namespaces && !is_in_folder_) spaces.insert({"a", "ab", "b"});
+  std::set<Datum> spaces;
+  for (const Datum& space : spaces_of_runs(access_.offer)) spaces.insert(space);
   std::set<Datum> keys;
   if (access_.is_owned) {
     const Pools pools = pools_for(access_.offer);
@@ -200,8 +237,9 @@ Result<void> StoreGuard::look(const RunInfo& run, const SendCalls& send) {
 
 std::string StoreGuard::objection() const {
   const ForeignData& foreign = known_->foreign;
-  if (is_ours_) return "";
-  if (!is_reused_) return is_apart() ? foreign.sign : kShareData;
+  if (is_ours_ || !veto_of_cluster_.empty()) return veto_of_cluster_;
+  if (!is_reused_)
+    return is_apart() || (is_apart_ && !foreign.sign.empty()) ? foreign.sign : kShareData;
   if (known_->probes == 0 || !foreign.sign.empty()) return foreign.sign;
   const auto is_covered = [&](const Invocation& method) {
     const ApiVerbRow& row = row_of(method.verb);
@@ -224,9 +262,20 @@ void StoreGuard::decide(const RunInfo& run) {
   access_.veto = is_declared_ ? why_not : "";
   const bool meets_late_writes = is_reused_ && !access_.offer.contract.has_number_keys &&
                                  (is_ours_ || may_show_writes_late(access_.offer));
-  const bool has_users_data = !access_.veto.empty() || (known_->had_data && !is_ours_);
-  prefix_ = has_users_data ? long_prefix(run) : run.id + 'm';
+  choose_prefix(run);
   if (access_.is_owned && !meets_late_writes) prefix_.clear();
+}
+
+void StoreGuard::choose_prefix(const RunInfo& run) {
+  using enum RunInfo::SavedPrefix;
+  // The keys of a cluster that we own are ours, and its probes have short ids.
+  prefix_ = is_ours_ ? run.id + 'm' : long_prefix(id_of(run));
+  const bool shows_data = !access_.veto.empty() || known_->had_data;
+  const bool was_short =
+      run.id != unique_id_of(run) && !access_.is_owned &&
+      (run.saved_prefix == kShort || (run.saved_prefix == kShortWithoutData && !shows_data));
+  access_.has_other_keys = was_short && (shows_data || !is_apart());
+  if (was_short && !access_.has_other_keys) prefix_ = run.id + 'm';
 }
 
 Invocation StoreGuard::as_sent(const Invocation& recorded) const {

@@ -17,12 +17,11 @@
 
 namespace causalcheck {
 
-/// The key with which a probe compares two stores whose keys are numbers.
-inline constexpr double kProbeNumber = 914'237'061;
-
 /// Stands between the scripts and the stores of one adapter, in every language and command.
 ///
 /// A store is owned only if it was declared disposable. A probe can veto that, and never grant it.
+/// Each choice of options has its own probe, which looks for data, and tries whether a key outlives
+/// its store.
 /// In any other store the guard prefixes keys, withholds the calls that could harm foreign data,
 /// keeps foreign rows out of results, and removes its keys afterwards. Scripts and histories never
 /// have the prefix.
@@ -40,13 +39,19 @@ class StoreGuard {
 
   /// `offer` is the adapter's, with default options.
   explicit StoreGuard(const TableOffer& offer);
-  /// For a store that the harness has started. Nothing vetoes it.
-  void declare_disposable() { is_declared_ = is_ours_ = is_reused_ = true; }
+  /// For the store of a cluster that the harness has started, and has probed by itself. It is owned
+  /// if `veto` is empty. The guard forgets what it knew.
+  void declare_cluster(std::string veto);
 
   /// Opens the store of `run`, or opens it again. Errors: those of `open`, and of a probe during
   /// which the store hung or exited. Such a probe is not repeated.
   [[nodiscard]] Result<void> open_store(const RunInfo& run, const Open& open,
                                         const SendCalls& send);
+  /// Finds out, once for each choice of options, whether a store in a folder keeps data elsewhere.
+  /// `open_in_new_folder` closes the last store, and calls `open_store` with an empty folder. The
+  /// run needs another folder afterwards. Returns whether it has opened any store.
+  bool probe_folder(const RunInfo& run, const std::function<Result<void>()>& open_in_new_folder,
+                    const SendCalls& send);
   /// Of the open store, as the adapter has sent it; and as the history has it.
   [[nodiscard]] const TableOffer& offer() const { return access_.offer; }
   [[nodiscard]] const Datum& offer_of_run() const { return offer_of_run_; }
@@ -86,21 +91,26 @@ class StoreGuard {
     bool has_probe_failed = false;
     ForeignData foreign{};
     Leftovers left{};
-    bool was_empty = false;    // at some probe
-    bool had_data = false;     // at the last probe
-    bool shares_data = false;  // although the stores with default options do not
+    bool was_empty = false;  // at some probe
+    bool had_data = false;   // at the last probe
+    bool is_sharing_probed = false;
+    bool shares_data = false;  // although the adapter has found its stores to be apart
   };
 
   [[nodiscard]] bool needs_probe(const RunInfo& run);
   [[nodiscard]] Result<void> probe(const RunInfo& run, const SendCalls& send);
-  [[nodiscard]] Result<void> probe_sharing(const RunInfo& run, const Open& open,
+  [[nodiscard]] Result<void> probe_sharing(const RunInfo& run,
+                                           const std::function<Result<void>()>& open_another,
                                            const SendCalls& send);
+  [[nodiscard]] Known& known_for(const RunInfo& run);
+  [[nodiscard]] const std::string& id_of(const RunInfo& run) const;
   [[nodiscard]] Result<void> look(const RunInfo& run, const SendCalls& send);
   [[nodiscard]] Result<void> look_after_removal(const RunInfo& run, const SendCalls& send);
   [[nodiscard]] std::string objection() const;
   [[nodiscard]] bool may_be_reused() const;
   [[nodiscard]] bool is_apart() const { return is_apart_ && !known_->shares_data; }
   void decide(const RunInfo& run);
+  void choose_prefix(const RunInfo& run);
   [[nodiscard]] Result<void> open_with(const Open& open, const std::string& prefix);
   void note_unanswered(const Invocation& write);
   void keep_own_part(ApiCall& call);
@@ -111,13 +121,15 @@ class StoreGuard {
   const bool has_nodes_;
   const bool is_apart_;  // a store does not see the keys of another, as far as the adapter knows
   bool is_ours_ = false;
+  std::string veto_of_cluster_{};
   bool is_reused_;
   bool is_spent_ = false;           // see needs_new_store
   bool may_get_late_keys_ = false;  // of earlier runs, under their prefixes
   std::map<std::map<std::string, std::uint32_t>, Known> by_options_{};
   Known* known_ = nullptr;
   std::string run_id_{};
-  std::string prefix_{};  // empty in most owned stores
+  RunInfo::SavedPrefix saved_prefix_{};  // of the run with that id
+  std::string prefix_{};                 // empty in most owned stores
   StoreAccess access_{};
   Datum scrubbed_offer_{};
   Datum offer_of_run_{};
