@@ -1,4 +1,5 @@
-set(probe_sources file_probes.cc probes.h probes_main.cc signal_probes.cc socket_probes.cc time_probes.cc)
+set(probe_sources deviation_probes.cc file_probes.cc file_time_probes.cc probes.h probes_main.cc signal_probes.cc
+  socket_probes.cc sockets.h tcp_probes.cc time_probes.cc waiter_probes.cc)
 _causalcheck_name_files(${probe_sources})
 causalcheck_add_python_test(virtual_time/system_calls_test.py)
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64 OR NOT TEST system_calls_test)

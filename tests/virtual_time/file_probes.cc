@@ -48,10 +48,6 @@ int EpollOf(int fd, unsigned events) {
   return epoll;
 }
 
-int OpenScratch(const std::string& name) {
-  return open(Scratch(name).c_str(), O_RDWR | O_CREAT, 0600);
-}
-
 PROBE(poll) {
   const Pair pipe = Pipe();
   pollfd one{pipe.in, POLLIN, 0};
@@ -148,6 +144,36 @@ PROBE(epoll_pwait) {
   }
 }
 
+PROBE(epoll_pwait2) {
+  constexpr long kNumber = 441;
+  const Pair pipe = Pipe();
+  const int epoll = EpollOf(pipe.in, EPOLLIN);
+  ProbeWaiter(pipe, true, [&](int ms, const sigset_t* mask) {
+    epoll_event event{};
+    const timespec time = Spec(ms * kMs);
+    return syscall(kNumber, epoll, &event, 1L, ms < 0 ? nullptr : &time, mask, 8L);
+  });
+}
+
+PROBE(select_ignores_a_hang_up_for_writing) {
+  const Pair pipe = Pipe();
+  close(pipe.out);
+  fd_set set{};
+  FD_SET(pipe.in, &set);
+  fd_set exceptional = set;
+  timeval time{0, 5000};
+  Waits("select", 5, [&] { return select(pipe.in + 1, nullptr, &set, &exceptional, &time); });
+}
+
+PROBE(reads_that_fail_at_once) {
+  Say("the wrong end", Get(Pipe().out));
+  Say("writing to the wrong end", Put(Pipe().in));
+  Say("too short for an eventfd", Get(eventfd(0, 0), 4));
+  Say("an epoll", Get(epoll_create1(0), 8));
+  epoll_event event{};
+  Say("no epoll", epoll_wait(Pipe().in, &event, 1, -1));
+}
+
 PROBE(files) {
   const std::string path = Scratch("file"), link = Scratch("link");
   Ok("missing", syscall(SYS_open, path.c_str(), O_RDONLY));
@@ -180,35 +206,6 @@ PROBE(files) {
   Say("fstat", size(syscall(SYS_fstat, fd, &status)));
   Say("newfstatat", size(fstatat(AT_FDCWD, link.c_str(), &status, AT_SYMLINK_NOFOLLOW)));
   Say("stat of nothing", size(syscall(SYS_stat, Scratch("missing").c_str(), &status)));
-}
-
-PROBE(file_times) {
-  const int fd = OpenScratch("file");
-  const std::string path = Scratch("file");
-  const auto modified = [&] {
-    Status status{};
-    syscall(SYS_fstat, fd, &status);
-    return Ns(status.st_mtim);
-  };
-  const auto advances = [&](const std::string& label, const Call& change) {
-    const long before = modified();
-    // The times of files come from the coarse clock.
-    while (Now(CLOCK_REALTIME_COARSE) <= before) Nap();
-    Say(label, change());
-    Fact("advances", modified() > before);
-    Fact("not in the future", modified() <= Now(CLOCK_REALTIME));
-  };
-  Fact("created in the past", modified() <= Now(CLOCK_REALTIME));
-  advances("write", [&] { return Put(fd); });
-  advances("pwrite", [&] { return pwrite(fd, "x", 1, 5); });
-  advances("ftruncate", [&] { return ftruncate(fd, 2); });
-  advances("O_TRUNC", [&] { return close(open(path.c_str(), O_WRONLY | O_TRUNC)); });
-  Status status{};
-  stat(path.c_str(), &status);
-  Fact("same by path", Ns(status.st_mtim) == modified());
-  const timespec chosen[] = {{1000, 0}, {2000, 0}};
-  Say("futimens", futimens(fd, chosen));
-  Say("chosen time", modified());
 }
 
 PROBE(flock) {
@@ -246,6 +243,28 @@ PROBE(record_locks) {
   Restarts(
       "F_SETLKW", [&] { return lock(first, F_SETLKW); }, [&] { kill(child, SIGKILL); });
   Reap("owner", child);
+}
+
+PROBE(deadlock_of_record_locks) {
+  const int file = OpenScratch("records");
+  const auto take = [file](off_t record) {
+    Range range{F_WRLCK, SEEK_SET, record, 1, 0};
+    return fcntl(file, F_SETLKW, &range) == 0 ? 0 : errno;
+  };
+  const Pair ready = Pipe(), go = Pipe();
+  const auto cross = [&](off_t own) {
+    take(own);
+    Put(ready.out);
+    Get(go.in);
+    _exit(take(1 - own));
+  };
+  for (const off_t own : {0, 1}) Fork([&] { cross(own); });
+  Get(ready.in);
+  Get(ready.in);
+  Put(go.out, "xx");
+  int errors = 0;
+  for (int status = 0; wait(&status) > 0;) errors += WEXITSTATUS(status);
+  Code("one of them", errors);
 }
 
 }  // namespace

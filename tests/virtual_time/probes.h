@@ -1,4 +1,5 @@
-// A probe prints facts that are the same on every Linux, however loaded.
+// A probe prints facts that are the same on every Linux, however loaded. Those named unlike_*,
+// endless_* and virtual_* run only in virtual time.
 #pragma once
 
 #include <fcntl.h>
@@ -47,6 +48,8 @@ inline long Ns(timeval time) { return time.tv_sec * 1000 * kMs + time.tv_usec * 
 long Now(clockid_t clock = CLOCK_MONOTONIC);
 // Makes it likely that another thread blocks first. No fact may depend on that.
 void Nap(long ms = 2);
+// Returns once that thread is inside the system call `number`.
+void AwaitCall(pid_t thread, long number);
 void Waits(const std::string& label, long ms, const Call& call);
 // Another thread ends the call.
 void Released(const std::string& label, const Call& call, const Action& release);
@@ -81,5 +84,8 @@ long Poll(int fd, short events, int ms = -1);
 void SetBlocking(int fd, bool blocks);
 // A path in the probe's own scratch folder.
 std::string Scratch(const std::string& name);
+inline int OpenScratch(const std::string& name, int flags = 0) {
+  return open(Scratch(name).c_str(), O_RDWR | O_CREAT | flags, 0600);
+}
 
 }  // namespace probes

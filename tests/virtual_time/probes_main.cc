@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
 #include <map>
 
 #include "tests/virtual_time/probes.h"
@@ -60,6 +61,14 @@ long Now(clockid_t clock) {
 void Nap(long ms) {
   timespec left = Spec(ms * kMs);
   while (nanosleep(&left, &left) != 0) continue;
+}
+
+// Virtual time hides that file, and no stall there lasts so long.
+void AwaitCall(pid_t thread, long number) {
+  const std::string path = "/proc/" + std::to_string(thread) + "/syscall";
+  if (getenv("CAUSALCHECK_HOST") != nullptr) return Nap(1000);
+  for (long current = -1; !(std::ifstream(path) >> current) || current != number;) Nap(1);
+  Nap();
 }
 
 void Waits(const std::string& label, long ms, const Call& call) {

@@ -8,74 +8,10 @@
 #include <sys/uio.h>
 #include <sys/un.h>
 
-#include "tests/virtual_time/probes.h"
+#include "tests/virtual_time/sockets.h"
 
 namespace probes {
 namespace {
-
-template <typename T>
-sockaddr* Generic(T& address) {
-  return reinterpret_cast<sockaddr*>(&address);
-}
-
-template <typename T>
-int SetOption(int fd, int name, T value, int level = SOL_SOCKET) {
-  return setsockopt(fd, level, name, &value, sizeof value);
-}
-
-int Option(int fd, int name, int level = SOL_SOCKET) {
-  int value = 0;
-  socklen_t size = sizeof value;
-  return getsockopt(fd, level, name, &value, &size) < 0 ? -1 : value;
-}
-
-sockaddr_in NameOf(int fd, decltype(getsockname) get = getsockname) {
-  sockaddr_in address{};
-  socklen_t size = sizeof address;
-  get(fd, Generic(address), &size);
-  return address;
-}
-
-int Tcp(int flags = 0) { return socket(AF_INET, SOCK_STREAM | flags, 0); }
-
-int Bind(int fd, in_port_t port = 0) {
-  sockaddr_in address{AF_INET, port, {htonl(INADDR_LOOPBACK)}, {}};
-  return bind(fd, Generic(address), sizeof address);
-}
-
-int Connect(int fd, int listener) {
-  sockaddr_in address = NameOf(listener);
-  return connect(fd, Generic(address), sizeof address);
-}
-
-int Listener() {
-  const int fd = Tcp();
-  Bind(fd);
-  listen(fd, 16);
-  return fd;
-}
-
-Pair TcpPair() {
-  const int listener = Listener(), client = Tcp();
-  SetOption(client, SO_SNDBUF, 1 << 16);
-  Connect(client, listener);
-  const Pair pair{accept(listener, nullptr, nullptr), client};
-  close(listener);
-  return pair;
-}
-
-Pair UnixPair() {
-  int fds[2] = {-1, -1};
-  socketpair(AF_UNIX, SOCK_STREAM, 0, fds);
-  return {fds[0], fds[1]};
-}
-
-msghdr MessageOf(iovec* parts, size_t count) {
-  msghdr message{};
-  message.msg_iov = parts;
-  message.msg_iovlen = count;
-  return message;
-}
 
 void ProbeReads(Pair pair) {
   char text[5] = {};

@@ -9,6 +9,7 @@
 #include <sys/sysinfo.h>
 #include <sys/timerfd.h>
 #include <sys/times.h>
+#include <sys/uio.h>
 
 #include <cstdint>
 
@@ -244,6 +245,25 @@ PROBE(timerfd) {
   Say("a copy outlives it", Get(copy, 8));
 }
 
+PROBE(timerfd_repeats_for_every_reader) {
+  const int fd = timerfd_create(CLOCK_MONOTONIC, 0);
+  itimerspec value{Spec(kMs), Spec(kMs)};
+  Say("unknown flag", timerfd_settime(fd, 64, &value, nullptr));
+  timerfd_settime(fd, 0, &value, nullptr);
+  long count = 0;
+  const iovec halves[] = {{&count, 4}, {reinterpret_cast<char*>(&count) + 4, 4}};
+  for (int round = 0; round < 2; ++round) Say("readv", readv(fd, halves, 2));
+  const pid_t child = Fork([&] {
+    for (int round = 0; round < 3; ++round) Say("in a child", Get(fd, 8));
+    value = {{}, {INT64_MAX, 0}};
+    timerfd_settime(fd, TFD_TIMER_ABSTIME, &value, nullptr);
+    timerfd_gettime(fd, &value);
+    Fact("armed for the end of time", value.it_value.tv_sec > 0);
+  });
+  close(fd);
+  Reap("child", child);
+}
+
 PROBE(futex_wait) {
   Word word = 0;
   const timespec brief = Spec(3 * kMs), zero{}, bad{0, -1}, lasting = Spec(kLongMs * kMs);
@@ -424,6 +444,14 @@ PROBE(machine) {
   Fact("allowed, vDSO", getcpu(&cpu, &node) == 0 && CPU_ISSET(cpu, &cpus));
   Say("sched_setaffinity", sched_setaffinity(0, sizeof cpus, &cpus));
   Say("empty mask", sched_setaffinity(0, sizeof none, &none));
+  CPU_SET(cpu, &none);
+  sched_setaffinity(0, sizeof none, &none);
+  sched_getaffinity(0, sizeof cpus, &cpus);
+  Say("processors after choosing one", CPU_COUNT(&cpus));
+  Say("pread of urandom", pread(random, &first, 8, 0));
+  for (const char* path :
+       {"/proc/self", "/proc/sys/kernel/cap_last_cap", "/proc/sys/kernel/pid_max"})
+    Ok(path, open(path, O_RDONLY));
   rusage usage{};
   Say("getrusage", getrusage(RUSAGE_SELF, &usage));
   Fact("plausible", Ns(usage.ru_utime) >= 0 && usage.ru_utime.tv_usec < 1'000'000);

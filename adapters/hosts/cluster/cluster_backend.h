@@ -162,6 +162,7 @@ class ClusterBackend : public Backend,
   [[nodiscard]] Result<void> spoil_links_or_clocks(const Outage& outage);
   [[nodiscard]] Result<void> mend_links_or_clocks(const Outage& outage);
   void note_in_log(const Outage& outage, bool begins) const;
+  void switch_virtual_power(const Outage& outage, bool is_on) const;
   [[nodiscard]] Result<void> cut_power(const Outage& outage);
   [[nodiscard]] Result<void> restart(const Outage& outage);
   [[nodiscard]] Result<void> fail_file_calls(const Outage& outage);

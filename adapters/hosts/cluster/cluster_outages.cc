@@ -94,6 +94,7 @@ Result<void> ClusterBackend::begin_outage(const Outage& outage) {
 
 Result<void> ClusterBackend::end_outage(const Outage& outage) {
   note_in_log(outage, false);
+  switch_virtual_power(outage, true);
   if (kFaultsOfVirtualTime.contains(outage.kind)) return mend_links_or_clocks(outage);
   if (outage.kind == FaultKind::kPartition) return nodes_->heal(links_of(outage));
   if (outage.kind == FaultKind::kIoError) return heal_disks(outage);
@@ -122,6 +123,7 @@ Result<void> ClusterBackend::kill(const Outage& outage) {
     return loses_power && data.hold_synchronous_write(kWriteWait) ? Result<void>()
                                                                   : nodes_->pause(index_of(node));
   });
+  switch_virtual_power(outage, false);
   for (const std::string& node : outage.nodes) nodes_->kill(index_of(node));
   if (paused.has_value() && loses_power) return cut_power(outage);
   const Result<void> thawed = for_each_node(slow, [this](const std::string& node) {

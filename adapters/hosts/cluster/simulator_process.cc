@@ -37,6 +37,7 @@ SimulatorOutcome outcome_in(const std::string& errors) {
   if (!json.is_object()) return {.why_stopped = "the simulator has ended early: " + said};
   SimulatorOutcome outcome{.why_stopped = json.at("stopped"),
                            .deviations = json.at("deviations"),
+                           .spoils_results = json.at("spoils_results"),
                            .digest = json.at("digest"),
                            .nanoseconds = json.at("nanoseconds"),
                            .stops = json.at("stops"),
@@ -78,6 +79,7 @@ std::string outcome_to_json(const SimulatorOutcome& outcome) {
   nlohmann::ordered_json json{{"exit_code", nullptr},
                               {"stopped", outcome.why_stopped},
                               {"deviations", outcome.deviations},
+                              {"spoils_results", outcome.spoils_results},
                               {"digest", outcome.digest},
                               {"nanoseconds", outcome.nanoseconds},
                               {"stops", outcome.stops},

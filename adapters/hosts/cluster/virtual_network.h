@@ -12,6 +12,7 @@ namespace causalcheck {
 /// The network of the simulator, for a harness that runs in it. Each node is one of its hosts.
 class VirtualNetwork final : public ClusterNetwork {
  public:
+  VirtualNetwork() { ask(virtual_time::Request::kFreePorts, 0); }
   ~VirtualNetwork() override { ask(virtual_time::Request::kDivert, 0, 0); }
 
   [[nodiscard]] static int host_of(std::size_t node) { return static_cast<int>(node) + 1; }

@@ -54,6 +54,12 @@ void ClusterBackend::note_in_log(const Outage& outage, bool begins) const {
                                         fmt::join(outage.nodes, ","), begins ? "begins" : "ends"));
 }
 
+void ClusterBackend::switch_virtual_power(const Outage& outage, bool is_on) const {
+  if (!file_.simulate || outage.kind != FaultKind::kPowerLoss) return;
+  for (const std::string& node : outage.nodes)
+    ask(is_on ? Request::kPowerOn : Request::kPowerOff, VirtualNetwork::host_of(index_of(node)));
+}
+
 Result<void> ClusterBackend::spoil_links_or_clocks(const Outage& outage) {
   const Time failover = facts_.traits.failover;
   std::vector<std::string> done;

@@ -3,45 +3,63 @@
 #include <sys/stat.h>
 
 #include <map>
+#include <optional>
 #include <set>
+#include <string>
 #include <utility>
 
 #include "adapters/hosts/virtual_time/clock.h"
+#include "harness/support/files/file_descriptor.h"
 
 namespace causalcheck::virtual_time {
 
 using FileId = std::pair<dev_t, ino_t>;
 inline FileId id_of(const struct stat& status) { return {status.st_dev, status.st_ino}; }
 
-/// What programs are told of the files that go with the simulation. The kernel gives those real
-/// times, and numbers that the whole machine counts. Times here are those of a wall clock.
+/// All zero if the file is not open.
+[[nodiscard]] struct stat status_of(const FileDescriptor& file);
+[[nodiscard]] std::optional<struct stat> status_at(const std::string& path, bool follows = true);
+
+/// What programs are told of the files that go with the simulation, and of those that they have
+/// changed. The kernel gives those real times, and numbers that the whole machine counts. Times
+/// here are those of a wall clock, and each `status` is the kernel's.
 class FileStatuses {
  public:
   explicit FileStatuses(std::set<dev_t> scratch_devices) : scratch_(std::move(scratch_devices)) {}
 
-  void note_write(const struct stat& status, Nanos now) { write_times_[id_of(status)] = now; }
+  void note_birth(const struct stat& status, Nanos now);
+  void note_read(const struct stat& status, Nanos now);
+  void note_write(const struct stat& status, Nanos now);
+  /// Of its names or attributes.
+  void note_change(const struct stat& status, Nanos now);
+  /// As utimensat.
+  void set_times(const struct stat& status, timespec accessed, timespec modified, Nanos now);
+  /// Our descriptor `file` is about to be mapped, shared and for writing.
+  void note_mapping(int file, const struct stat& status, Nanos now);
 
-  /// A file that was never written dates from the first look at it. The machine's own files keep
-  /// their times, since caches are checked against them.
-  void hide_machine(struct stat& status, Nanos now) {
-    constexpr dev_t kFirstDevice = 0xFFF0'0000;  // no real one has so high a minor number
-    const FileId id = id_of(status);
-    const bool is_scratch = scratch_.contains(status.st_dev);
-    const bool has_content =
-        S_ISREG(status.st_mode) || S_ISDIR(status.st_mode) || S_ISLNK(status.st_mode);
-    if (is_scratch || !has_content || status.st_nlink == 0) {
-      status.st_mtim = status.st_ctim =
-          to_timespec(write_times_.try_emplace(id, now).first->second);
-      status.st_dev = devices_.try_emplace(id.first, kFirstDevice + devices_.size()).first->second;
-      // A new file system counts its own, and its listings show them too.
-      if (!is_scratch) status.st_ino = inodes_.try_emplace(id, inodes_.size() + 1).first->second;
-    }
-    status.st_atim = status.st_mtim;
-  }
+  /// Replaces the times in `status`, and `born` unless that is null. The machine's own files keep
+  /// theirs until they are changed, since caches are checked against them.
+  void show_times(struct stat& status, timespec* born, Nanos now);
+  /// Replaces the device and the inode.
+  void hide_numbers(struct stat& status);
 
  private:
+  struct Times {
+    timespec accessed{};
+    timespec modified{};
+    timespec changed{};
+    timespec born{};
+    FileDescriptor mapped{};      // a path to the file, if it has been mapped
+    bool is_write_noted = false;  // since its real time was last cleared
+  };
+
+  [[nodiscard]] bool is_of_simulation(const struct stat& status) const;
+  /// Those of a file that we have not seen made date from the first look at it.
+  [[nodiscard]] Times& times_of(const struct stat& status, Nanos now);
+  static void watch_mapping(Times& times);
+
   const std::set<dev_t> scratch_;
-  std::map<FileId, Nanos> write_times_{};
+  std::map<FileId, Times> times_{};
   std::map<dev_t, dev_t> devices_{};
   std::map<FileId, ino_t> inodes_{};
 };

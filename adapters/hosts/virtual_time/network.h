@@ -1,8 +1,7 @@
 #pragma once
 
-#include <sys/types.h>
+#include <sys/stat.h>
 
-#include <compare>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -16,47 +15,11 @@
 
 #include "adapters/hosts/virtual_time/chance.h"
 #include "adapters/hosts/virtual_time/clock.h"
+#include "adapters/hosts/virtual_time/ports.h"
+#include "adapters/hosts/virtual_time/socket.h"
 #include "harness/support/files/file_descriptor.h"
 
 namespace causalcheck::virtual_time {
-
-/// Of IPv4, in the byte order of the host.
-struct Address {
-  std::uint32_t ip = 0;
-  std::uint16_t port = 0;
-  auto operator<=>(const Address&) const = default;
-};
-
-/// What a program takes for a TCP socket.
-struct Socket {
-  enum class State : std::uint8_t { kNew, kListening, kConnecting, kOpen, kClosed };
-
-  std::size_t serial = 0;
-  int host = 0;
-  State state = State::kNew;
-  Address local{};
-  Address remote{};
-  int error = 0;          // that the next call reports
-  bool has_name = false;  // by which others find its address in use
-  bool reuses_address = false;
-  bool shares_port = false;
-  bool resets_on_close = false;
-  std::map<std::pair<int, int>, std::string> options{};  // by level and name
-
-  // Of a connection.
-  Socket* peer = nullptr;
-  FileDescriptor far_end{};
-  std::string overflow{};     // has arrived, and does not fit into the kernel's buffer yet
-  std::size_t in_flight = 0;  // sent, and not in the peer's buffer yet
-  Nanos last_arrival = 0;     // of what it has sent
-  bool is_plugged = false;    // filler in its buffer keeps it from being writable
-  bool awaits_room = false;   // for `overflow`
-  bool is_held = false;
-  bool was_open = false;
-  bool has_reported_connection = false;  // so that another `connect` fails
-  bool has_sent_end = false;
-  bool has_received_end = false;
-};
 
 /// TCP between the hosts, without the kernel's TCP, whose timers run in real time.
 ///
@@ -70,13 +33,11 @@ class Network {
  public:
   Network(Timeline& timeline, Digest& digest, Random random, Nanos latency);
 
-  void add(ino_t inode, int host);
-  /// Null unless the inode is that of a TCP socket.
-  [[nodiscard]] Socket* find(ino_t inode) const;
+  Socket& add(ino_t inode, int host);
+  /// Null unless the file is a TCP socket.
+  [[nodiscard]] Socket* find(const struct stat& status) const;
 
-  void bind(Socket& socket, int file, Address address);
-  /// The program's own call has to follow.
-  void listen(Socket& socket, int file);
+  [[nodiscard]] Ports& ports() { return ports_; }
   /// The socket becomes writable when that has succeeded or failed.
   void connect(Socket& socket, int file, Address address);
   /// The socket that the program has just accepted as `file`.
@@ -85,20 +46,28 @@ class Network {
   [[nodiscard]] static std::size_t room(const Socket& socket);
   void send(Socket& socket, int file, std::string bytes);
   void send_end(Socket& socket);
+  /// Ends the connection, or the attempt at it, with `error`, and resets the peer.
+  void give_up(Socket& socket, int error);
+  /// Starts the timers that its options ask for.
+  void apply_options(Socket& socket);
+  /// Returns Socket::error, and clears it.
+  [[nodiscard]] static int take_error(Socket& socket, int file);
   /// Acts on what programs have closed and read since the last call.
   void catch_up();
 
-  [[nodiscard]] bool listens(int host, Address address) const;
   // As in Request.
   void divert(Address address) {
     address.port == 0 ? proxied_.clear() : void(proxied_.insert(address));
   }
-  void cut(int from, int to) { ++links_[{from, to}].cuts; }
+  void cut(int from, int to);
   void heal(int from, int to);
   void slow_down(int from, int to, Nanos delay) { links_[{from, to}].delay = delay; }
   void hold(int from, int to);
   void reset(int from, int to);
   void mend(int from, int to);
+  void power_off(int host);
+  void power_on(int host);
+  void free_ports();
 
  private:
   struct Segment {
@@ -113,13 +82,15 @@ class Network {
   };
 
   Socket& make_socket(int host);
-  [[nodiscard]] std::uint16_t free_port(int host);
-  [[nodiscard]] bool take_name(const Socket& socket, int file, Address address);
   [[nodiscard]] int host_at(int from, Address address) const;
   [[nodiscard]] std::vector<Socket*> connections(int from, int to);
   void transmit(Socket& sender, std::function<void()> arrive);
-  static void pass(Link& link, Segment segment);
-  static void release(Link& link);
+  [[nodiscard]] bool lacks_power(const Socket& sender) const;
+  [[nodiscard]] bool is_blocked(const Socket& sender);
+  void pass(Link& link, Segment segment);
+  void on_links_changed();
+  void await_keepalive(Socket& socket);
+  void await_progress(Socket& socket);
   void shake_hands(Socket& client);
   void finish_handshake(Socket& client);
   void watch(Socket& socket, int operation);
@@ -136,8 +107,8 @@ class Network {
   std::deque<Socket> sockets_{};   // by serial number
   std::unordered_map<ino_t, Socket*> by_inode_{};
   std::map<std::pair<int, int>, Link> links_{};
-  std::map<int, std::uint32_t> ports_used_{};                 // by host
-  std::map<std::pair<int, Address>, const Socket*> named_{};  // the last to get each name
+  Ports ports_{timeline_};
+  std::set<int> hosts_off_{};
   std::set<Address> proxied_{};  // where the harness stands between the clients and a node
 };
 

@@ -32,17 +32,18 @@ Process& add_process(Simulation& simulation, pid_t id, pid_t parent, Host& host)
 }
 
 // The limits of the machine would move the stack and the libraries, and size tables.
-void fix_limit(__rlimit_resource resource, rlim_t wanted) {
+void fix_limit(__rlimit_resource resource, rlim_t wanted, rlim_t most = RLIM_INFINITY) {
   rlimit limit{};
   ::getrlimit(resource, &limit);
+  limit.rlim_max = std::min(most, limit.rlim_max);
   limit.rlim_cur = std::min(wanted, limit.rlim_max);
-  if (resource == RLIMIT_NOFILE) limit.rlim_max = limit.rlim_cur;
   ::setrlimit(resource, &limit);
 }
 
 /// In the child. It waits for the end of `go`, by which time it is traced.
 [[noreturn]] void become_first_process(int go, std::vector<std::string>& command) {
-  constexpr rlim_t kFilesMax = 16'384;
+  constexpr rlim_t kFiles = 16'384;
+  constexpr rlim_t kFilesMax = 65'536;  // some servers insist on so many
   constexpr rlim_t kStackBytes = 8U << 20U;
   char nothing = 0;
   static_cast<void>(!::read(go, &nothing, 1));
@@ -52,7 +53,7 @@ void fix_limit(__rlimit_resource resource, rlim_t wanted) {
   ::sigemptyset(&none);
   ::sigprocmask(SIG_SETMASK, &none, nullptr);
   ::umask(022);
-  fix_limit(RLIMIT_NOFILE, kFilesMax);
+  fix_limit(RLIMIT_NOFILE, kFiles, kFilesMax);
   fix_limit(RLIMIT_STACK, kStackBytes);
   fix_limit(RLIMIT_CORE, 0);
   ::close_range(STDERR_FILENO + 1, ~0U, 0);
@@ -92,8 +93,7 @@ void move_to_named_host(Simulation& simulation, Thread& thread) {
   const long number = std::strtol(&variables[at + prefix.size()], nullptr, 10);
   Host& host = simulation.host(static_cast<int>(std::clamp<long>(number, kClientHost, kLastHost)));
   thread.process->host = &host;
-  if (struct stat log{}; ::stat(thread.proc_path("fd/2").c_str(), &log) == 0)
-    host.logs.insert(id_of(log));
+  if (const auto log = status_at(thread.proc_path("fd/2"))) host.logs.insert(id_of(*log));
 }
 
 void end_vfork(Simulation& simulation, pid_t child) {
@@ -115,21 +115,42 @@ void on_process_death(Simulation& simulation, Process& process, Stop stop) {
                                        ? WEXITSTATUS(stop.status)
                                        : kShellSignalBase + WTERMSIG(stop.status);
   }
+  // Many programs try IPv6 first, and do without it.
+  if (process.has_asked_for_ipv6 && !process.has_used_ipv4 && WIFEXITED(stop.status))
+    simulation.deviate("a program asked only for IPv6, which is not simulated", Harm::kFailure);
   end_vfork(simulation, process.id);
   if (Process* const parent = find_process(simulation, process.parent))
-    expect_signal(simulation, *parent);
+    expect_signal(simulation, *parent, SIGCHLD, process.parent_thread);
   // As process 1 we inherit its zombies, which would seem alive to whoever reads a pid file.
   while (::waitpid(-1, nullptr, WNOHANG | __WALL) > 0) {
   }
   for (Process& child : simulation.processes) {
     if (child.is_dead() || child.parent != process.id) continue;
-    child.parent = parent_of(child.id);
+    child.parent = child.parent_thread = parent_of(child.id);
+    if (child.signal_at_parents_death != 0)
+      send_signal(simulation, child, child.signal_at_parents_death);
+  }
+}
+
+// Linux sends the signal of a parent's death when the thread exits that has made the child.
+void leave_children(Simulation& simulation, const Thread& thread) {
+  for (Process& child : simulation.processes) {
+    if (child.is_dead() || child.parent_thread != thread.id()) continue;
+    child.parent_thread = child.parent;
     if (child.signal_at_parents_death != 0)
       send_signal(simulation, child, child.signal_at_parents_death);
   }
 }
 
 }  // namespace
+
+std::map<int, std::string> Process::files() const {
+  std::map<int, std::string> names;
+  std::error_code gone;
+  for (const auto& entry : std::filesystem::directory_iterator(Tracee(id).proc_path("fd"), gone))
+    names[std::stoi(entry.path().filename())] = link_text(entry.path());
+  return names;
+}
 
 FileDescriptor Process::copy_of(int file) const {
   const auto copy = ::syscall(SYS_pidfd_getfd, handle.get(), file, 0);
@@ -178,10 +199,16 @@ void on_birth(Simulation& simulation, Thread& parent, int event) {
   if (::syscall(SYS_tgkill, process->id, id, 0) != 0) {
     process = &add_process(simulation, id, parent.process->id, parent.host());
     process->signals_of_files = parent.process->signals_of_files;
+    process->parent_thread = parent.id();
+    process->handlers_that_block_faults = parent.process->handlers_that_block_faults;
+    process->defers_faults = parent.process->defers_faults;
+    process->has_used_ipv4 = parent.process->has_used_ipv4;
   }
   Thread& child = simulation.threads.emplace_back(id, *process);
   child.watcher = parent.watcher;
   child.may_have_signals = parent.may_have_signals;
+  child.blocks_faults = parent.blocks_faults;
+  child.processors = parent.processors;
   if (event == PTRACE_EVENT_VFORK) parent.vfork_child = id;
 }
 
@@ -191,8 +218,7 @@ void on_exec(Simulation& simulation, Thread& thread) {
   thread.resume(0, PTRACE_SYSCALL);
   static_cast<void>(thread.await());
   const user_regs_struct entry = thread.load_registers();
-  std::error_code unknown;
-  const std::string program = std::filesystem::read_symlink(thread.proc_path("exe"), unknown);
+  const std::string program = link_text(thread.proc_path("exe"));
   if (entry.cs != kCodeSegmentOf64Bits) throw Unsupported(program + " is a 32-bit program");
   simulation.outcome.files.insert(program);
   if (thread.host().is_harness()) move_to_named_host(simulation, thread);
@@ -212,6 +238,9 @@ void on_exec(Simulation& simulation, Thread& thread) {
   patch_auxiliary_vector(thread, entry.rsp);
   thread.process->timers.remove_if(
       [](const Timer& one) { return one.kind == Timer::Kind::kPosix; });
+  thread.process->takers.clear();
+  thread.process->handlers_that_block_faults = 0;
+  thread.process->defers_faults = false;
   end_vfork(simulation, thread.id());
 }
 
@@ -219,8 +248,10 @@ void on_death(Simulation& simulation, Thread& thread, Stop stop) {
   thread.is_dead = true;
   thread.unpark();
   thread.call.reset();
+  std::erase_if(thread.process->takers, [&](const auto& taker) { return taker.second == &thread; });
   // The first thread is reported last.
   if (thread.id() == thread.process->id) return on_process_death(simulation, *thread.process, stop);
+  if (thread.number() == SYS_exit) leave_children(simulation, thread);
   if (Thread* const first = find_thread(simulation, thread.process->id);
       first != nullptr && first->call && first->number() == SYS_exit) {
     first->unpark();

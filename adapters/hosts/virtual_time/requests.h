@@ -35,6 +35,9 @@ enum class Request : std::uint8_t {
   kDriftClock,  // host, the speed of all its clocks in thousandths
   kMendClock,   // host
   kNote,        // the address of a C string, for the log
+  kPowerOff,    // host, before its processes are killed: other nodes hear nothing of that
+  kPowerOn,     // host: now they find their connections reset, and its ports are free
+  kFreePorts,   // a new cluster begins, so no port of any host is in TIME_WAIT
 };
 
 /// No system call of Linux has this number.

@@ -149,8 +149,9 @@ class RunningThread {
     if (thread_.host().is_harness() || (spent_ < kPreemption && !thread_.was_preempted))
       return false;
     thread_.was_preempted = true;
-    simulation_.outcome.deviations.insert(
-        "a thread computed for seconds without a system call, and was preempted in real time");
+    simulation_.deviate(
+        "a thread computed for seconds without a system call, and was preempted in real time",
+        Harm::kFailure);
     return true;
   }
 

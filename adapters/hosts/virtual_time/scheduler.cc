@@ -15,6 +15,7 @@
 #include "adapters/hosts/virtual_time/instructions.h"
 #include "adapters/hosts/virtual_time/processes.h"
 #include "adapters/hosts/virtual_time/running_thread.h"
+#include "adapters/hosts/virtual_time/signals.h"
 
 namespace causalcheck::virtual_time {
 namespace {
@@ -27,8 +28,14 @@ constexpr Nanos kTurnTime = kMillisecond;
 constexpr Nanos kShortStall = 2 * kMillisecond;
 constexpr Nanos kLongStall = 30 * kMillisecond;
 constexpr std::int64_t kStallsOfALongOne = 8;
-// More than any program needs to load, so that only a loop which waits for a file gets there.
-constexpr int kFreeStopsOfATurn = 50'000;
+// A longer row of calls without a wait or a write may be a loop that polls a socket or a file.
+constexpr int kShortRow = 100;
+// A process may make one call of such a row in the time of the shortest sleep. It may save up more
+// of them than any program needs to load.
+constexpr Nanos kPollTime = 200 * kMicrosecond;
+constexpr Nanos kPollTimeSavedMax = 50'000 * kPollTime;
+// For so long threads may spin or poll while nothing else is due.
+constexpr Nanos kLongestStandstill = 30 * kSecond;
 constexpr int kSpinDoublingsMax = 10;
 // Only reads of the clock move the time of a thread that computes. A loop that waits for a timer
 // may do much between two of them, such as collecting garbage.
@@ -52,7 +59,10 @@ class Turn {
     const Next next = attempt_call(simulation_, thread_);
     if (thread_.is_dead) return false;
     thread_.is_parked = next == Next::kPark;
-    if (thread_.is_parked) thread_.is_busy = false;
+    if (thread_.is_parked) {
+      thread_.is_busy = false;
+      thread_.calls_in_a_row = 0;
+    }
     if (next != Next::kResume) return false;
     thread_.unpark();
     thread_.call.reset();
@@ -107,17 +117,29 @@ class Turn {
   bool on_signal(int signal) {
     if (signal == SIGSEGV && emulate_instruction(simulation_, thread_))
       return simulation_.now() < end_;
-    signal_ = signal;
+    if (signal == SIGSEGV && thread_.blocks_faults)
+      simulation_.deviate("SIGSEGV cannot be blocked");
+    if (keeps_signal(thread_, signal)) signal_ = signal;
     return true;
+  }
+
+  /// Counts a call, and puts it off if the process has polled too much.
+  void slow_down_polling() {
+    if (thread_.calls_in_a_row < kShortRow) {
+      ++thread_.calls_in_a_row;
+      simulation_.last_work = simulation_.now();
+      return;
+    }
+    Nanos& due = thread_.process->next_poll;
+    thread_.asleep_until = due = std::max(due, simulation_.now() - kPollTimeSavedMax) + kPollTime;
   }
 
   bool on_call() {
     thread_.was_preempted = false;
-    if (!begin_call(thread_)) {
-      if (++free_stops_ < kFreeStopsOfATurn) return true;
-      simulation_.timeline.advance(kFreeStopsOfATurn * kCallTime);
-      return false;
-    }
+    const bool is_free = !begin_call(thread_);
+    slow_down_polling();
+    const bool is_awake = thread_.asleep_until <= simulation_.now();
+    if (is_free) return is_awake;
     simulation_.timeline.advance(kCallTime);
     simulation_.digest.add(thread_.id());
     simulation_.digest.add(thread_.number());
@@ -127,7 +149,7 @@ class Turn {
       sleep_for(random.below(random.one_in(kStallsOfALongOne) ? kLongStall : kShortStall));
       return false;
     }
-    return simulation_.now() < end_ && !random.one_in(simulation_.tuning.switch_one_in);
+    return is_awake && simulation_.now() < end_ && !random.one_in(simulation_.tuning.switch_one_in);
   }
 
   void sleep_for(Nanos span) { thread_.asleep_until = simulation_.now() + span; }
@@ -136,7 +158,6 @@ class Turn {
   Thread& thread_;
   const Nanos end_ = simulation_.now() + kTurnTime;
   int signal_ = 0;  // to deliver when it goes on
-  int free_stops_ = 0;
   bool may_end_others_ = false;
 };
 
@@ -152,7 +173,9 @@ class Scheduler {
       simulation_.timeline.run_due_events();
       const Nanos next_timer = fire_due_timers(simulation_);
       unpark_for_ready_files();
-      const Nanos next = std::min({next_timer, simulation_.timeline.next_event(), find_runnable()});
+      const Nanos next_event = std::min(next_timer, simulation_.timeline.next_event());
+      const Nanos next = std::min(next_event, find_runnable());
+      end_standstill(next_event);
       if (!runnable_.empty()) {
         Turn(simulation_, *runnable_[simulation_.schedule.below(runnable_.size())]).take();
       } else if (next < kForEver) {
@@ -165,20 +188,34 @@ class Scheduler {
   }
 
  private:
+  /// A thread that spins, polls or tries a lock again and again never looks as if it waited.
+  void end_standstill(Nanos next_event) {
+    const auto has_deadline = [](const Thread& thread) {
+      return thread.call && thread.call->deadline && !thread.process->is_paused &&
+             thread.host().clock.time_of(*thread.call->deadline) < kForEver;
+    };
+    const bool is_anything_due =
+        next_event < kForEver || std::ranges::any_of(simulation_.threads, has_deadline);
+    if (std::exchange(was_anything_due_, is_anything_due))
+      simulation_.last_work = simulation_.now();
+    if (simulation_.now() - simulation_.last_work > kLongestStandstill)
+      throw Unsupported("every thread spins or waits for ever");
+  }
+
   void unpark_for_ready_files() {
     files_.clear();
     owners_.clear();
     for (Thread& thread : simulation_.threads) {
       for (const AwaitedFile& file : thread.awaited) {
         files_.push_back({file.copy.get(), file.events, 0});
-        owners_.push_back(&thread);
+        owners_.emplace_back(&thread, file.wakes);
       }
     }
     while (::poll(files_.data(), files_.size(), 0) < 0) {
       if (errno != EINTR) checked(-1, "poll the files of all threads");
     }
     for (std::size_t i = 0; i < files_.size(); ++i) {
-      if (files_[i].revents != 0) owners_[i]->unpark();
+      if ((files_[i].revents & owners_[i].second) != 0) owners_[i].first->unpark();
     }
   }
 
@@ -206,7 +243,8 @@ class Scheduler {
   Simulation& simulation_;
   std::vector<Thread*> runnable_{};
   std::vector<pollfd> files_{};
-  std::vector<Thread*> owners_{};  // of those
+  std::vector<std::pair<Thread*, short>> owners_{};  // of those, with AwaitedFile::wakes
+  bool was_anything_due_ = false;
 };
 
 }  // namespace

@@ -12,7 +12,8 @@
 // thread run at a time, up to the next system call that could block, or show the time, chance or
 // the network. Such a call takes a microsecond, computing takes none, and when all threads wait,
 // the clock jumps. Futexes, sleeps, timers and TCP are emulated. For anything else the kernel's own
-// call runs, once it is known not to block.
+// call runs, once it is known not to block. A call, option or flag that is not known to act as on
+// Linux is noted as a deviation.
 //
 // scheduler.cc has the policy, and calls/ has what becomes of each system call.
 namespace causalcheck::virtual_time {
@@ -41,6 +42,9 @@ struct SimulatorOutcome {
   /// Where the programs met another system than Linux: "a call of sendmmsg was refused". What goes
   /// wrong after that may be our fault.
   std::set<std::string> deviations{};
+  /// Whether one of them could make a correct program lose data or return a wrong result. The
+  /// others can only make it fail or be late.
+  bool spoils_results = false;
   std::uint64_t digest = 0;  // of the calls, their times and all bytes on the network
   std::int64_t nanoseconds = 0;
   std::uint64_t stops = 0;

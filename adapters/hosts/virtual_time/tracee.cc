@@ -1,11 +1,13 @@
 #include "adapters/hosts/virtual_time/tracee.h"
 
+#include <fcntl.h>
 #include <sys/uio.h>
 #include <sys/wait.h>
 
 #include <array>
 #include <climits>
 #include <csignal>
+#include <filesystem>
 #include <sstream>
 
 #include "adapters/hosts/virtual_time/errors.h"
@@ -40,6 +42,13 @@ int Stop::signal() const {
 
 std::string proc_text(const std::string& path) { return process_tree::content_of(path); }
 
+std::string own_path_of(int file) { return "/proc/self/fd/" + std::to_string(file); }
+
+std::string link_text(const std::string& path) {
+  std::error_code missing;
+  return std::filesystem::read_symlink(path, missing);
+}
+
 std::string StatFields::at(const std::string& stat, int field) {
   // The second field is a name in brackets, which may hold anything.
   std::istringstream fields(stat.substr(stat.rfind(')') + 1));
@@ -52,6 +61,17 @@ std::string StatFields::at(const std::string& stat, int field) {
 
 std::string Tracee::proc_path(const std::string& name) const {
   return "/proc/" + std::to_string(id_) + '/' + name;
+}
+
+std::string Tracee::reach(int directory, const std::string& path) const {
+  for (const std::string_view own : {"/proc/self/", "/proc/thread-self/"}) {
+    if (path.starts_with(own)) return proc_path(path.substr(own.size()));
+  }
+  if (path.starts_with("/dev/fd/")) return proc_path(path.substr(path.find("fd/")));
+  if (path.starts_with('/')) return path;
+  const std::string start =
+      proc_path(directory == AT_FDCWD ? "cwd" : "fd/" + std::to_string(directory));
+  return path.empty() ? start : start + '/' + path;
 }
 
 void Tracee::control(__ptrace_request request, Word address, const void* data) const {
@@ -106,6 +126,14 @@ SignalSet Tracee::blocked_signals() const {
 void Tracee::block_signals(SignalSet signals) const {
   control(PTRACE_SETSIGMASK, sizeof signals, &signals);
 }
+
+siginfo_t Tracee::signal_info() const {
+  siginfo_t info{};
+  control(PTRACE_GETSIGINFO, 0, &info);
+  return info;
+}
+
+void Tracee::set_signal_info(const siginfo_t& info) const { control(PTRACE_SETSIGINFO, 0, &info); }
 
 std::size_t Tracee::read_some(Word address, void* into, std::size_t size) const {
   const iovec here{into, size};

@@ -4,10 +4,12 @@
 #include <sys/types.h>
 #include <sys/user.h>
 
+#include <csignal>
 #include <cstddef>
 #include <cstdint>
 #include <initializer_list>
 #include <string>
+#include <string_view>
 #include <utility>
 
 namespace causalcheck::virtual_time {
@@ -45,6 +47,10 @@ class Tracee {
   /// "/proc/ID/" and `name`.
   [[nodiscard]] std::string proc_path(const std::string& name) const;
 
+  /// By which we reach what the thread calls `path` in its descriptor `directory`, or in AT_FDCWD.
+  /// An empty path stands for the descriptor.
+  [[nodiscard]] std::string reach(int directory, const std::string& path) const;
+
   void resume(int signal = 0, __ptrace_request how = PTRACE_CONT) const;
   /// Waits for its next stop. Throws Unsupported if it blocks in the kernel.
   [[nodiscard]] Stop await() const;
@@ -56,6 +62,9 @@ class Tracee {
   void store_registers() const;
   [[nodiscard]] SignalSet blocked_signals() const;
   void block_signals(SignalSet signals) const;
+  /// Of the signal that is about to be delivered.
+  [[nodiscard]] siginfo_t signal_info() const;
+  void set_signal_info(const siginfo_t& info) const;
 
   /// Returns how many of the bytes were there.
   [[nodiscard]] std::size_t read_some(Word address, void* into, std::size_t size) const;
@@ -107,6 +116,14 @@ class Tracee {
 
 /// What is in a file of /proc, or nothing.
 [[nodiscard]] std::string proc_text(const std::string& path);
+
+/// By which we reach the file of our own descriptor.
+[[nodiscard]] std::string own_path_of(int file);
+
+/// What /proc calls the file of a descriptor. Empty if there is none at `path`.
+[[nodiscard]] std::string link_text(const std::string& path);
+inline constexpr std::string_view kEpollName = "anon_inode:[eventpoll]";
+inline constexpr std::string_view kSignalfdName = "anon_inode:[signalfd]";
 
 /// The fields of a "stat" file of /proc, counted from 1 as in proc(5).
 struct StatFields {

@@ -6,7 +6,7 @@
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 
-#include <array>
+#include <string>
 #include <unordered_map>
 
 #include "adapters/hosts/virtual_time/calls/waiting.h"
@@ -18,17 +18,13 @@ namespace {
 
 using Cost = TrappedCall::Cost;
 
-// The last six are newer than some headers: epoll_pwait2, futex_waitv and its kin, and openat2.
-// Programs do without all of these, since kernels in use lack them.
-constexpr std::array<std::uint32_t, 10> kMissingCalls{
-    SYS_io_uring_setup, SYS_io_setup, SYS_rseq, SYS_statx, 441, 449, 454, 455, 456, 437};
-
 const TrappedCalls& all_calls() {
   static const TrappedCalls kAll = [] {
     TrappedCalls all;
     for (const auto group :
          {futex_calls, poll_calls, transfer_calls, time_calls, file_calls, socket_calls,
-          signal_calls, timer_calls, process_calls, machine_calls, watcher_calls, request_calls}) {
+          socket_option_calls, file_time_calls, lock_calls, signal_calls, timer_calls,
+          process_calls, machine_calls, watcher_calls, request_calls, control_calls, other_calls}) {
       const TrappedCalls calls = group();
       all.insert(all.end(), calls.begin(), calls.end());
     }
@@ -37,26 +33,33 @@ const TrappedCalls& all_calls() {
   return kAll;
 }
 
-bool is_trapped_by(const TrappedCall& row, const Thread& thread) {
+bool fits(const TrappedCall& row, const Thread& thread) {
   const auto& condition = row.condition;
   return !condition ||
          condition->is_equal == ((thread.argument(static_cast<int>(condition->argument)) &
                                   condition->mask) == condition->value);
 }
 
+Next on_unknown_call(Simulation& simulation, Thread& thread) {
+  return run_unsimulated(simulation, "system call " + std::to_string(thread.number()));
+}
+
 /// One that only a watcher traps just runs.
 const TrappedCall& row_of(const Thread& thread) {
-  static const TrappedCall kOther{0, [](Simulation&, Thread&) { return Next::kResume; },
-                                  Cost::kFree};
-  static const std::unordered_multimap<long, const TrappedCall*> kByNumber = [] {
-    std::unordered_multimap<long, const TrappedCall*> rows;
-    for (const TrappedCall& row : all_calls()) rows.emplace(row.number, &row);
+  static const TrappedCall kWatched{0, [](Simulation&, Thread&) { return Next::kResume; },
+                                    Cost::kFree};
+  static const TrappedCall kUnknown{0, on_unknown_call, Cost::kFree};
+  static const auto kByNumber = [] {
+    std::unordered_map<long, std::vector<const TrappedCall*>> rows;
+    for (const TrappedCall& row : all_calls()) rows[row.number].push_back(&row);
     return rows;
   }();
-  for (auto [row, end] = kByNumber.equal_range(thread.number()); row != end; ++row) {
-    if (is_trapped_by(*row->second, thread)) return *row->second;
+  const auto rows = kByNumber.find(thread.number());
+  if (rows == kByNumber.end()) return kUnknown;
+  for (const TrappedCall* const row : rows->second) {
+    if (fits(*row, thread)) return row->attempt == nullptr ? kWatched : *row;
   }
-  return kOther;
+  return kUnknown;
 }
 
 std::vector<sock_filter> call_filter() {
@@ -79,23 +82,24 @@ std::vector<sock_filter> call_filter() {
       add(BPF_ALU | BPF_AND, condition->mask);
       add(kIfEqual, condition->value, condition->is_equal ? 0 : 1, condition->is_equal ? 1 : 0);
     }
-    add(BPF_RET, SECCOMP_RET_TRACE);
+    add(BPF_RET, call.attempt == nullptr ? SECCOMP_RET_ALLOW : SECCOMP_RET_TRACE);
     if (condition) add(kLoad, offsetof(seccomp_data, nr));
   }
-  for (const std::uint32_t number : kMissingCalls) {
-    add(kIfEqual, number, 0, 1);
-    add(BPF_RET, SECCOMP_RET_ERRNO | ENOSYS);
-  }
-  add(BPF_RET, SECCOMP_RET_ALLOW);
+  add(BPF_RET, SECCOMP_RET_TRACE);
   return code;
 }
 
-/// The descriptor may be another file at each attempt.
 void copy_file_of_call(Thread& thread, Cost cost) {
   Call& call = *thread.call;
   if ((cost != Cost::kRead && cost != Cost::kOnFile) || call.file.is_open()) return;
   call.file = thread.process->copy_of(thread.int_argument(0));
-  if (::fstat(call.file.get(), &call.status) != 0) call.status = {};
+  const struct stat status = status_of(call.file);
+  call.has_lost_descriptor = call.kept_file.is_open() && id_of(status) != id_of(call.status);
+  if (call.has_lost_descriptor) {
+    call.file = duplicate(call.kept_file);
+  } else {
+    call.status = status;
+  }
 }
 
 }  // namespace
@@ -130,6 +134,7 @@ Next attempt_call(Simulation& simulation, Thread& thread) {
   }
   if (call.watch != Call::Watch::kNone) return await_watcher(thread);
   if (call.reply) return answer(thread, *call.reply);
+  call.reply_at_stop.reset();
   copy_file_of_call(thread, row.cost);
   try {
     const Next next = row.attempt(simulation, thread);

@@ -6,9 +6,21 @@
 
 #include "adapters/hosts/virtual_time/simulation.h"
 
-// The system calls that are trapped. A call that would block does not run. Its thread is parked,
-// and the call is attempted again whenever something may have changed.
+// What becomes of each system call. The first row that fits decides, and a call without one runs as
+// a deviation. A call that would block does not run. Its thread is parked, and the call is
+// attempted again whenever something may have changed.
 namespace causalcheck::virtual_time {
+
+// These are newer than some headers.
+inline constexpr long kOpenat2Call = 437;
+inline constexpr long kEpollPwait2Call = 441;
+inline constexpr long kFutexWaitvCall = 449;
+inline constexpr long kFchmodat2Call = 452;
+inline constexpr long kMapShadowStackCall = 453;
+inline constexpr long kFutexWakeCall = 454;
+inline constexpr long kFutexWaitCall = 455;
+inline constexpr long kFutexRequeueCall = 456;
+inline constexpr long kSealMappingCall = 462;
 
 /// How an attempt ends.
 enum class Next : std::uint8_t {
@@ -25,7 +37,7 @@ struct TrappedCall {
     kRead,    // its first argument goes into Call::file; free if that is a regular file
     kOnFile,  // as usual, with Call::file
   };
-  /// It is trapped only if the masked low half of an argument is `value`, or only if it is not.
+  /// The row fits only if the masked low half of an argument is `value`, or only if it is not.
   struct Condition {
     unsigned argument = 0;
     std::uint32_t value = 0;
@@ -34,21 +46,27 @@ struct TrappedCall {
   };
 
   long number = 0;
-  Next (*attempt)(Simulation&, Thread&) = nullptr;  // it may throw CallError
+  /// It may throw CallError. Without one, the call is not trapped.
+  Next (*attempt)(Simulation&, Thread&) = nullptr;
   Cost cost = Cost::kUsual;
   std::optional<Condition> condition{};
 };
 using TrappedCalls = std::vector<TrappedCall>;
 
 // Each is in the file of its name.
+[[nodiscard]] TrappedCalls control_calls();
 [[nodiscard]] TrappedCalls file_calls();
+[[nodiscard]] TrappedCalls file_time_calls();
 [[nodiscard]] TrappedCalls futex_calls();
+[[nodiscard]] TrappedCalls lock_calls();
 [[nodiscard]] TrappedCalls machine_calls();
+[[nodiscard]] TrappedCalls other_calls();
 [[nodiscard]] TrappedCalls poll_calls();
 [[nodiscard]] TrappedCalls process_calls();
 [[nodiscard]] TrappedCalls request_calls();
 [[nodiscard]] TrappedCalls signal_calls();
 [[nodiscard]] TrappedCalls socket_calls();
+[[nodiscard]] TrappedCalls socket_option_calls();
 [[nodiscard]] TrappedCalls time_calls();
 [[nodiscard]] TrappedCalls timer_calls();
 [[nodiscard]] TrappedCalls transfer_calls();

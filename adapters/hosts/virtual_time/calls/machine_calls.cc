@@ -1,6 +1,7 @@
 // What programs are told of the machine, by calls and by the files of /proc and /sys.
 #include "adapters/hosts/virtual_time/calls/machine_calls.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <fnmatch.h>
 #include <sys/resource.h>
@@ -11,10 +12,12 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <sstream>
 
 #include "adapters/hosts/virtual_time/calls/waiting.h"
 #include "adapters/hosts/virtual_time/errors.h"
+#include "adapters/hosts/virtual_time/processes.h"
 
 namespace causalcheck::virtual_time {
 namespace {
@@ -33,19 +36,33 @@ Next on_getrandom(Simulation& /*simulation*/, Thread& thread) {
   return answer(thread, std::ssize(bytes));
 }
 
+Thread& thread_named(Simulation& simulation, Thread& caller) {
+  if (caller.int_argument(0) == 0) return caller;
+  Thread* const named = find_thread(simulation, caller.int_argument(0));
+  if (named == nullptr) throw CallError{ESRCH};
+  return *named;
+}
+
+Word all_processors(const Simulation& simulation) {
+  return (Word{1} << simulation.tuning.processors) - 1;
+}
+
 Next on_sched_getaffinity(Simulation& simulation, Thread& thread) {
   if (thread.argument(1) < sizeof(Word)) throw CallError{EINVAL};
-  thread.put(thread.argument(2), (Word{1} << simulation.tuning.processors) - 1);
+  thread.put(thread.argument(2),
+             thread_named(simulation, thread).processors & all_processors(simulation));
   return answer(thread, sizeof(Word));
 }
 
 Next on_sched_setaffinity(Simulation& simulation, Thread& thread) {
-  const auto wanted = thread.get<std::uint8_t>(thread.argument(2));
-  return answer(thread, wanted % (1 << simulation.tuning.processors) == 0 ? -EINVAL : 0);
+  const Word wanted = thread.get<std::uint8_t>(thread.argument(2)) & all_processors(simulation);
+  if (wanted == 0) throw CallError{EINVAL};
+  thread_named(simulation, thread).processors = wanted;
+  return answer(thread, 0);
 }
 
 Next on_getcpu(Simulation& /*simulation*/, Thread& thread) {
-  thread.put(thread.argument(0), 0);
+  thread.put(thread.argument(0), std::countr_zero(thread.processors));
   thread.put(thread.argument(1), 0);
   return answer(thread, 0);
 }
@@ -100,14 +117,6 @@ bool matches(const std::string& path, std::initializer_list<const char*> pattern
       patterns, [&path](const char* pattern) { return ::fnmatch(pattern, path.c_str(), 0) == 0; });
 }
 
-/// The real file, which is that of the thread if `path` says "self".
-std::string real_content(const Thread& thread, const std::string& path) {
-  for (const std::string_view own : {"/proc/self/", "/proc/thread-self/"}) {
-    if (path.starts_with(own)) return proc_text(thread.proc_path(path.substr(own.size())));
-  }
-  return proc_text(path);
-}
-
 /// A process's "stat", without what it has used.
 std::string stat_of_process(const std::string& real) {
   constexpr int kFields = 52;
@@ -145,12 +154,44 @@ std::string uuid_of(Random random) {
 }  // namespace
 
 bool shows_machine(const std::string& path) {
-  return matches(path, {"/proc/*", "/sys/*"}) &&
-         !matches(path,
-                  {"/proc/*/maps", "/proc/*/exe", "/proc/*/fd", "/proc/*/fd/*", "/proc/*/task",
-                   "/proc/*/cmdline", "/proc/*/comm", "/proc/*/environ", "/proc/*/auxv",
-                   "/proc/*/limits", "/proc/*/oom_score_adj", "/proc/*/coredump_filter",
-                   "/proc/version", "/proc/sys/kernel/os*", "/proc/sys/net/*", "/proc/sys/vm/*"});
+  const std::string name = path.substr(0, path.find_last_not_of('/') + 1);
+  const bool is_of_process = std::ranges::count(name, '/') == 2 &&
+                             matches(name, {"/proc/[1-9]*", "/proc/self", "/proc/thread-self"});
+  return matches(name, {"/proc/*", "/sys/*"}) && !is_of_process &&
+         !matches(name, {"/proc/*/maps",
+                         "/proc/*/cwd",
+                         "/proc/*/cwd/*",
+                         "/proc/*/root",
+                         "/proc/*/root/*",
+                         "/proc/*/exe",
+                         "/proc/*/fd",
+                         "/proc/*/fd/*",
+                         "/proc/*/task",
+                         "/proc/*/cmdline",
+                         "/proc/*/comm",
+                         "/proc/*/environ",
+                         "/proc/*/auxv",
+                         "/proc/*/limits",
+                         "/proc/*/oom_score_adj",
+                         "/proc/*/coredump_filter",
+                         "/proc/version",
+                         "/proc/sys/kernel/os*",
+                         "/proc/sys/kernel/*name",
+                         "/proc/sys/kernel/cap_last_cap",
+                         "/proc/sys/kernel/overflow?id",
+                         "/proc/sys/kernel/ngroups_max",
+                         "/proc/sys/kernel/sem",
+                         "/proc/sys/kernel/shm*",
+                         "/proc/sys/net/*",
+                         "/proc/sys/vm/*"});
+}
+
+bool is_seldom_needed(const std::string& path) {
+  return matches(path, {"/sys/fs/cgroup*", "/proc/cgroups", "/proc/*/cgroup", "/sys/kernel/mm/*",
+                        "/sys/devices/system/*", "/sys/block*", "/sys/dev/block/*",
+                        "/sys/class/dmi/*", "/sys/devices/virtual/dmi/*", "/sys/hypervisor/*",
+                        "/proc/sys/crypto/fips_enabled", "/proc/*/smaps*", "/proc/*/net/netstat",
+                        "/proc/net/if_inet6", "/proc/net/ipv6_route"});
 }
 
 std::optional<std::string> canned_file(Simulation& simulation, Thread& thread,
@@ -175,6 +216,15 @@ std::optional<std::string> canned_file(Simulation& simulation, Thread& thread,
         kMemoryBytes >> 10U, kMemoryBytes >> 11U);
   }
   if (path == "/proc/loadavg") return "0.00 0.00 0.00 1/1 1\n";
+  if (path == "/proc/filesystems") return "nodev\ttmpfs\nnodev\tproc\n";
+  if (path == "/proc/diskstats") return "";
+  if (path == "/proc/sys/kernel/pid_max" || path == "/proc/sys/kernel/threads-max" ||
+      path == "/proc/sys/fs/file-max" || path == "/proc/sys/fs/nr_open")
+    return "1048576\n";
+  if (matches(path, {"/proc/*/io"})) {
+    return "rchar: 0\nwchar: 0\nsyscr: 0\nsyscw: 0\nread_bytes: 0\nwrite_bytes: 0\n"
+           "cancelled_write_bytes: 0\n";
+  }
   if (path == "/proc/uptime")
     return fmt::format("{}.00 0.00\n",
                        simulation.read_clock(thread, ClockKind::kMonotonic) / kSecond);
@@ -184,7 +234,7 @@ std::optional<std::string> canned_file(Simulation& simulation, Thread& thread,
   if (matches(path, {"/proc/mounts", "/proc/*/mounts"})) return "tmpfs / tmpfs rw 0 0\n";
   if (matches(path, {"/proc/*/mountinfo"})) return "1 1 0:1 / / rw - tmpfs tmpfs rw\n";
   if (!matches(path, {"/proc/*/stat", "/proc/*/statm", "/proc/*/status"})) return std::nullopt;
-  const std::string real = real_content(thread, path);
+  const std::string real = proc_text(thread.reach(AT_FDCWD, path));
   if (real.empty()) return std::nullopt;
   if (path.ends_with("statm")) return fmt::format("{0} {0} 0 0 0 0 0\n", kResidentPages);
   return path.ends_with("stat") ? stat_of_process(real) : status_of_process(real);

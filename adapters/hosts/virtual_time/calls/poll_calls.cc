@@ -19,12 +19,27 @@ std::optional<Nanos> milliseconds_in(int timeout) {
   return timeout < 0 ? std::nullopt : std::optional(timeout * kMillisecond);
 }
 
+bool is_epoll_wait(const Thread& thread) {
+  const long number = thread.number();
+  return number == SYS_epoll_wait || number == SYS_epoll_pwait || number == kEpollPwait2Call;
+}
+
+bool has_signal_of_files(Thread& thread) {
+  const SignalSet wanted = thread.process->signals_of_files;
+  return wanted != 0 && (wanted & pending_signals(thread)) != 0;
+}
+
 /// Adds `file` to what the thread waits for. True if it is ready, or not open.
-bool await_polled(Thread& thread, int file, short events) {
+bool await_polled(Simulation& simulation, Thread& thread, int file, short events,
+                  short wakes = ~0) {
   FileDescriptor copy = thread.process->copy_of(file);
-  if (!copy.is_open() || is_ready(copy.get(), events) || has_signal_to_read(thread, copy.get()))
+  if (!copy.is_open() || is_ready(copy.get(), events, wakes) ||
+      ((events & POLLIN) != 0 && has_signal_to_read(thread, copy.get())))
     return true;
-  thread.awaited.push_back({std::move(copy), events});
+  if (!is_epoll_wait(thread) && has_signal_of_files(thread) &&
+      link_text(own_path_of(copy.get())) == kEpollName)
+    simulation.deviate("polling an epoll is not simulated for the signalfds in it");
+  thread.awaited.push_back({std::move(copy), events, wakes});
   return false;
 }
 
@@ -42,9 +57,8 @@ std::optional<Next> await_readiness(Simulation& simulation, Thread& thread,
   }
   thread.idle_rounds = 0;
   wait_at_most(simulation, thread, timeout);
-  if (thread.may_have_signals &&
-      is_interrupted(thread, mask == 0 ? std::nullopt : std::optional(thread.get<SignalSet>(mask))))
-    return Next::kResume;
+  if (mask != 0 && !thread.call->mask) thread.call->mask = thread.get<SignalSet>(mask);
+  if (is_interrupted(thread)) return Next::kResume;
   return is_due(simulation, thread) ? std::nullopt : std::optional(Next::kPark);
 }
 
@@ -64,19 +78,21 @@ void write_time_left(const Simulation& simulation, const Thread& thread, Word pl
 Next on_epoll_wait(Simulation& simulation, Thread& thread) {
   if (thread.int_argument(2) <= 0) return Next::kResume;
   // It may watch a signalfd. Our poll would even take that off its list of ready files.
-  if (const SignalSet wanted = thread.process->signals_of_files;
-      wanted != 0 && (wanted & pending_signals(thread)) != 0) {
+  if (has_signal_of_files(thread)) {
     if (const std::int64_t count = thread.run(SYS_epoll_wait, {{3, 0}}); count != 0)
       return answer(thread, count);
   }
-  if (await_polled(thread, thread.int_argument(0), POLLIN)) return run_ready_call(thread);
-  const Word mask = thread.number() == SYS_epoll_pwait ? thread.argument(4) : 0;
-  const auto next =
-      await_readiness(simulation, thread, milliseconds_in(thread.int_argument(3)), mask);
-  if (next) return *next;
-  epoll_event none{};
-  const bool is_epoll = ::epoll_wait(thread.awaited.back().copy.get(), &none, 1, 0) == 0;
-  return answer(thread, is_epoll ? 0 : -EINVAL);
+  if (await_polled(simulation, thread, thread.int_argument(0), POLLIN))
+    return run_ready_call(thread);
+  if (epoll_event none{}; ::epoll_wait(thread.awaited.back().copy.get(), &none, 1, 0) < 0)
+    return Next::kResume;  // it is no epoll
+  const Word mask = thread.number() == SYS_epoll_wait ? 0 : thread.argument(4);
+  const std::optional<Nanos> timeout = thread.number() == kEpollPwait2Call
+                                           ? timespec_at(thread, thread.argument(3))
+                                           : milliseconds_in(thread.int_argument(3));
+  const std::optional<Next> next = await_readiness(simulation, thread, timeout, mask);
+  if (next == Next::kPark) return unless_stopped(thread, *next);
+  return next ? *next : answer(thread, 0);
 }
 
 Next on_poll(Simulation& simulation, Thread& thread) {
@@ -87,8 +103,8 @@ Next on_poll(Simulation& simulation, Thread& thread) {
   if (count > kPolledFilesMax) return Next::kResume;
   std::vector<pollfd> files(count);
   thread.read(thread.argument(0), files.data(), count * sizeof(pollfd));
-  const bool has_result = std::ranges::any_of(files, [&thread](const pollfd& file) {
-    return file.fd >= 0 && await_polled(thread, file.fd, file.events);
+  const bool has_result = std::ranges::any_of(files, [&](const pollfd& file) {
+    return file.fd >= 0 && await_polled(simulation, thread, file.fd, file.events);
   });
   const std::optional<Next> next =
       has_result ? run_ready_call(thread)
@@ -100,16 +116,22 @@ Next on_poll(Simulation& simulation, Thread& thread) {
   return answer(thread, 0);
 }
 
-// The third set is left out: only TCP's urgent data would show there.
-bool await_selected(Thread& thread, std::size_t count) {
+bool await_selected(Simulation& simulation, Thread& thread, std::size_t count) {
   constexpr std::size_t kBits = 8;
-  for (const auto& [position, events] : {std::pair<int, short>(1, POLLIN), {2, POLLOUT}}) {
+  struct Set {
+    int position;
+    short events;
+    short wakes;
+  };
+  for (const auto& [position, events, wakes] :
+       {Set{1, POLLIN, POLLIN | POLLHUP | POLLERR}, Set{2, POLLOUT, POLLOUT | POLLERR},
+        Set{3, POLLPRI, POLLPRI}}) {
     std::vector<std::uint8_t> set((count + kBits - 1) / kBits);
     if (thread.argument(position) != 0)
       thread.read(thread.argument(position), set.data(), set.size());
     for (std::size_t file = 0; file < count; ++file) {
       if ((set[file / kBits] >> file % kBits & 1) != 0 &&
-          await_polled(thread, static_cast<int>(file), events))
+          await_polled(simulation, thread, static_cast<int>(file), events, wakes))
         return true;
     }
   }
@@ -124,7 +146,7 @@ Next on_select(Simulation& simulation, Thread& thread) {
   const auto count = static_cast<std::uint32_t>(thread.argument(0));
   if (count > kPolledFilesMax) return Next::kResume;
   const Word mask = has_mask && thread.argument(5) != 0 ? thread.get<Word>(thread.argument(5)) : 0;
-  const std::optional<Next> next = await_selected(thread, count)
+  const std::optional<Next> next = await_selected(simulation, thread, count)
                                        ? run_ready_call(thread)
                                        : await_readiness(simulation, thread, timeout, mask);
   if (next != Next::kPark) write_time_left(simulation, thread, time, has_mask ? 1 : kMicrosecond);
@@ -146,6 +168,7 @@ TrappedCalls poll_calls() {
   constexpr TrappedCall::Condition kMayWait{.argument = 3, .is_equal = false};
   return {{SYS_epoll_pwait, on_epoll_wait, kIdle, kMayWait},
           {SYS_epoll_wait, on_epoll_wait, kIdle, kMayWait},
+          {kEpollPwait2Call, on_epoll_wait, kIdle},
           {SYS_poll, on_poll, kIdle},
           {SYS_ppoll, on_poll, kIdle},
           {SYS_select, on_select, kIdle},

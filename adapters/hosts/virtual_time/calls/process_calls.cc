@@ -72,8 +72,14 @@ Next on_semop(Simulation& simulation, Thread& thread) {
   for (sembuf& one : operations) one.sem_flg |= IPC_NOWAIT;
   const Word place = simulation.page.lend(operations.data(), operations.size() * sizeof(sembuf));
   const std::int64_t result = thread.run(SYS_semop, {{1, place}});
+  if (result == -EINVAL && thread.call->has_slept) throw CallError{EIDRM};
   if (result != -EAGAIN || is_due(simulation, thread)) return answer(thread, result);
-  return is_interrupted(thread) ? answer(thread, -EINTR) : back_off(simulation, thread);
+  if (is_interrupted(thread)) throw CallError{EINTR};
+  return unless_stopped(thread, back_off(simulation, thread));
+}
+
+Next on_count_of_waiters(Simulation& simulation, Thread& /*thread*/) {
+  return run_unsimulated(simulation, "the count of those who wait for a semaphore");
 }
 
 Next run_as_it_is(Simulation& /*simulation*/, Thread& /*thread*/) { return Next::kResume; }
@@ -87,6 +93,8 @@ TrappedCalls process_calls() {
           {SYS_exit, on_exit},
           {SYS_semop, on_semop},
           {SYS_semtimedop, on_semop},
+          {SYS_semctl, on_count_of_waiters, kFree, {{.argument = 2, .value = GETNCNT}}},
+          {SYS_semctl, on_count_of_waiters, kFree, {{.argument = 2, .value = GETZCNT}}},
           // The scheduler has to know that these may end other threads. A search of PATH makes
           // several tries.
           {SYS_exit_group, run_as_it_is},

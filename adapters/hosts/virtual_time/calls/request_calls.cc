@@ -17,7 +17,7 @@ Next on_request(Simulation& simulation, Thread& thread) {
     case Request::kListens: {
       const Address address{static_cast<std::uint32_t>(other),
                             static_cast<std::uint16_t>(amount(3))};
-      return answer(thread, network.listens(host, address) ? 1 : 0);
+      return answer(thread, network.ports().listeners(host, address).empty() ? 0 : 1);
     }
     case Request::kDivert:
       network.divert(
@@ -53,12 +53,33 @@ Next on_request(Simulation& simulation, Thread& thread) {
     case Request::kNote:
       simulation.log.add(kHarnessHost, simulation.now(), thread.text_at(thread.argument(1)) + '\n');
       break;
+    case Request::kPowerOff:
+      network.power_off(host);
+      break;
+    case Request::kPowerOn:
+      network.power_on(host);
+      break;
+    case Request::kFreePorts:
+      network.free_ports();
+      break;
   }
   return answer(thread, 0);
 }
 
 }  // namespace
 
-TrappedCalls request_calls() { return {{kRequestCall, on_request}}; }
+TrappedCalls request_calls() {
+  // These are free, so that the schedule changes only where a node notices them.
+  const auto free_request = [](Request request) {
+    return TrappedCall{kRequestCall,
+                       on_request,
+                       TrappedCall::Cost::kFree,
+                       {{.value = static_cast<std::uint32_t>(request)}}};
+  };
+  return {free_request(Request::kPowerOff),
+          free_request(Request::kPowerOn),
+          free_request(Request::kFreePorts),
+          {kRequestCall, on_request}};
+}
 
 }  // namespace causalcheck::virtual_time

@@ -50,6 +50,8 @@ Next on_clock_nanosleep(Simulation& simulation, Thread& thread) {
   if (!clock) throw CallError{EINVAL};
   if (thread.argument(2) == 0) throw CallError{EFAULT};
   const std::optional<Nanos> time = timespec_at(thread, thread.argument(2));
+  if (*clock == ClockKind::kProcessor)
+    simulation.deviate("a sleep by processor time is not simulated", Harm::kFailure);
   const bool is_absolute = (thread.int_argument(1) & TIMER_ABSTIME) != 0;
   is_absolute ? wait_until(thread, *clock, time) : wait_at_most(simulation, thread, time);
   return sleep_to_deadline(simulation, thread, is_absolute ? 0 : thread.argument(3));
@@ -60,7 +62,7 @@ Next on_sched_yield(Simulation& simulation, Thread& thread) {
 }
 
 Next on_adjtimex(Simulation& simulation, Thread& thread) {
-  return refuse_call(simulation, thread, "adjtimex");
+  return refuse_call(simulation, thread, "adjtimex", Harm::kFailure);
 }
 
 }  // namespace

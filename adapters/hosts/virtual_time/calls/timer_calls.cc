@@ -10,7 +10,6 @@
 
 #include <algorithm>
 #include <array>
-#include <filesystem>
 
 #include "adapters/hosts/virtual_time/calls/waiting.h"
 #include "adapters/hosts/virtual_time/errors.h"
@@ -22,15 +21,25 @@ namespace {
 
 using TimerKind = Timer::Kind;
 
+std::list<Timer>& timers_of(Process& process, TimerKind kind) {
+  return kind == TimerKind::kFile ? process.host->timer_files : process.timers;
+}
+
 Timer* find_timer(Process& process, TimerKind kind, int id) {
+  std::list<Timer>& timers = timers_of(process, kind);
   const auto found = std::ranges::find_if(
-      process.timers, [&](const Timer& timer) { return timer.kind == kind && timer.id == id; });
-  return found == process.timers.end() ? nullptr : &*found;
+      timers, [&](const Timer& timer) { return timer.kind == kind && timer.id == id; });
+  return found == timers.end() ? nullptr : &*found;
 }
 
 Timer& timer_of(Process& process, TimerKind kind, int id) {
   Timer* const known = find_timer(process, kind, id);
-  return known != nullptr ? *known : process.timers.emplace_back(Timer{kind, id});
+  return known != nullptr ? *known : timers_of(process, kind).emplace_back(Timer{kind, id});
+}
+
+// Computing takes no time.
+void note_timer_of_processor(Simulation& simulation) {
+  simulation.deviate("a timer of processor time never expires", Harm::kFailure);
 }
 
 /// In the layout of itimerspec and itimerval: the period, and then the time that is left.
@@ -60,7 +69,8 @@ Next set_timer(Simulation& simulation, Thread& thread, Timer& timer) {
   const Word setting = thread.argument(2);
   if (setting == 0) throw CallError{EFAULT};
   const Nanos period = timespec_at(thread, setting).value_or(0);
-  const Nanos first = timespec_at(thread, setting + sizeof(timespec)).value_or(0);
+  const Nanos first = timespec_at(thread, setting + sizeof(timespec)).value_or(kForEver);
+  if (timer.clock == ClockKind::kProcessor && first != 0) note_timer_of_processor(simulation);
   thread.put(thread.argument(3), setting_of(simulation, thread, timer, 1));
   arm(simulation, thread, timer, first, period, (thread.int_argument(1) & TIMER_ABSTIME) != 0);
   return answer(thread, 0);
@@ -79,7 +89,6 @@ Next on_alarm(Simulation& simulation, Thread& thread) {
                 left.tv_sec + (left.tv_nsec >= (left.tv_sec == 0 ? 1 : kSecond / 2) ? 1 : 0));
 }
 
-// Computing takes no time, so the timers of profilers never expire.
 Next on_setitimer(Simulation& simulation, Thread& thread) {
   if (static_cast<unsigned>(thread.argument(0)) > ITIMER_PROF) throw CallError{EINVAL};
   Timer of_profiler;
@@ -92,6 +101,7 @@ Next on_setitimer(Simulation& simulation, Thread& thread) {
     throw CallError{EINVAL};
   const Nanos period = timeval_at(thread, setting).value_or(0);
   const Nanos first = timeval_at(thread, setting == 0 ? 0 : setting + sizeof(timeval)).value_or(0);
+  if (&timer == &of_profiler && first != 0) note_timer_of_processor(simulation);
   thread.put(thread.argument(2), setting_of(simulation, thread, timer, kMicrosecond));
   arm(simulation, thread, timer, first, period, false);
   return answer(thread, 0);
@@ -153,7 +163,7 @@ void set_ready(const FileDescriptor& file, const Timer& timer, bool is_ready) {
 Next on_timerfd_create(Simulation& simulation, Thread& thread) {
   const std::int64_t file = thread.run(SYS_timerfd_create);
   if (file < 0) return answer(thread, file);
-  const Timer& timer = thread.process->timers.emplace_back(
+  const Timer& timer = thread.host().timer_files.emplace_back(
       Timer{TimerKind::kFile, static_cast<int>(++simulation.serial),
             kind_of_clock(thread.int_argument(0)).value_or(ClockKind::kMonotonic)});
   set_ready(thread.process->copy_of(static_cast<int>(file)), timer, false);
@@ -164,35 +174,43 @@ Next on_timerfd(Simulation& simulation, Thread& thread) {
   const int id = id_of_timer_file(thread.call->file);
   if (id < 0) return Next::kResume;
   Timer& timer = timer_of(*thread.process, TimerKind::kFile, id);
-  timer.file = thread.int_argument(0);
+  timer.file = {thread.process->id, thread.int_argument(0)};
   if (thread.number() == SYS_timerfd_gettime) return get_timer(simulation, thread, timer, 1);
+  const int flags = thread.int_argument(1);
+  if ((flags & ~(TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET)) != 0) throw CallError{EINVAL};
+  timer.wall_offset.reset();
+  if ((flags & TFD_TIMER_CANCEL_ON_SET) != 0)
+    timer.wall_offset = thread.host().clock.offset_of(timer.clock);
   if (timer.expirations > 0) set_ready(thread.call->file, timer, false);
   return set_timer(simulation, thread, timer);
 }
 
-/// Not open if the process has closed all its descriptors of `timer`.
-FileDescriptor file_of_timer(const Process& process, Timer& timer) {
-  if (FileDescriptor file = process.copy_of(timer.file); id_of_timer_file(file) == timer.id)
-    return file;
-  std::error_code gone;
-  for (const auto& entry :
-       std::filesystem::directory_iterator("/proc/" + std::to_string(process.id) + "/fd", gone)) {
-    timer.file = std::stoi(entry.path().filename());
-    if (FileDescriptor file = process.copy_of(timer.file); id_of_timer_file(file) == timer.id)
-      return file;
+/// Not open if the processes of `host` have closed all their descriptors of `timer`.
+FileDescriptor file_of_timer(Simulation& simulation, const Host& host, Timer& timer) {
+  if (const Process* const process = find_process(simulation, timer.file.first)) {
+    FileDescriptor file = process->copy_of(timer.file.second);
+    if (id_of_timer_file(file) == timer.id) return file;
+  }
+  for (const Process& process : simulation.processes) {
+    if (process.host != &host || process.is_dead()) continue;
+    for (const auto& [number, name] : process.files()) {
+      timer.file = {process.id, number};
+      if (FileDescriptor file = process.copy_of(number); id_of_timer_file(file) == timer.id)
+        return file;
+    }
   }
   return {};
 }
 
-void expire_file(const Process& process, Timer& timer, std::uint64_t count) {
-  const FileDescriptor file = file_of_timer(process, timer);
+void expire_file(Simulation& simulation, const Host& host, Timer& timer, std::uint64_t count) {
+  const FileDescriptor file = file_of_timer(simulation, host, timer);
   if (!file.is_open()) return timer.due.reset();
   if (std::exchange(timer.expirations, timer.expirations + count) == 0)
     set_ready(file, timer, true);
 }
 
-void expire(Simulation& simulation, Process& process, Timer& timer, std::uint64_t count) {
-  if (timer.kind == TimerKind::kFile) return expire_file(process, timer, count);
+void send_signal_of_timer(Simulation& simulation, Process& process, Timer& timer,
+                          std::uint64_t count) {
   if (timer.signal == 0) return;
   // While its signal is pending, a timer only counts.
   Thread* const target = find_thread(simulation, timer.thread == 0 ? process.id : timer.thread);
@@ -212,7 +230,24 @@ void expire(Simulation& simulation, Process& process, Timer& timer, std::uint64_
   } else {
     ::syscall(SYS_rt_tgsigqueueinfo, process.id, timer.thread, timer.signal, &info);
   }
-  expect_signal(simulation, process);
+  expect_signal(simulation, process, timer.signal, timer.thread == 0 ? process.id : 0);
+}
+
+/// Calls `expire` with each that is due and its count, and returns when the next one is.
+template <class Expire>
+Nanos fire(std::list<Timer>& timers, const HostClock& clock, Nanos now, const Expire& expire) {
+  Nanos next = kForEver;
+  for (Timer& timer : timers) {
+    if (timer.due && clock.time_of(*timer.due) <= now) {
+      const Nanos late = clock.read(timer.due->clock, now) - timer.due->reading;
+      const Nanos count = timer.period == 0 ? 1 : late / timer.period + 1;
+      timer.due->reading += count * timer.period;
+      if (timer.period == 0) timer.due.reset();
+      expire(timer, static_cast<std::uint64_t>(count));
+    }
+    if (timer.due) next = std::min(next, clock.time_of(*timer.due));
+  }
+  return next;
 }
 
 }  // namespace
@@ -220,32 +255,32 @@ void expire(Simulation& simulation, Process& process, Timer& timer, std::uint64_
 Nanos fire_due_timers(Simulation& simulation) {
   Nanos next = kForEver;
   for (Process& process : simulation.processes) {
-    const HostClock& clock = process.host->clock;
-    for (Timer& timer : process.timers) {
-      if (timer.due && clock.time_of(*timer.due) <= simulation.now()) {
-        const Nanos late = clock.read(timer.due->clock, simulation.now()) - timer.due->reading;
-        const Nanos count = timer.period == 0 ? 1 : late / timer.period + 1;
-        timer.due->reading += count * timer.period;
-        if (timer.period == 0) timer.due.reset();
-        expire(simulation, process, timer, static_cast<std::uint64_t>(count));
-      }
-      if (timer.due) next = std::min(next, clock.time_of(*timer.due));
+    const auto expire = [&](Timer& timer, std::uint64_t count) {
+      send_signal_of_timer(simulation, process, timer, count);
+    };
+    next = std::min(next, fire(process.timers, process.host->clock, simulation.now(), expire));
+  }
+  for (auto& entry : simulation.hosts) {
+    Host& host = entry.second;
+    const auto expire = [&](Timer& timer, std::uint64_t count) {
+      expire_file(simulation, host, timer, count);
+    };
+    next = std::min(next, fire(host.timer_files, host.clock, simulation.now(), expire));
+    for (const Timer& timer : host.timer_files) {
+      if (timer.due && timer.wall_offset && timer.wall_offset != host.clock.offset_of(timer.clock))
+        simulation.deviate("TFD_TIMER_CANCEL_ON_SET is not simulated");
     }
   }
   return next;
 }
 
-std::optional<Next> read_timer_file(Thread& thread) {
+std::uint64_t take_expirations(Thread& thread) {
   const FileDescriptor& file = thread.call->file;
-  if ((thread.call->status.st_mode & S_IFMT) != 0 || thread.process->timers.empty())
-    return std::nullopt;
+  if (thread.host().timer_files.empty()) return 0;
   Timer* const timer = find_timer(*thread.process, TimerKind::kFile, id_of_timer_file(file));
-  if (timer == nullptr || timer->expirations == 0 || thread.number() != SYS_read ||
-      thread.argument(2) < sizeof timer->expirations)
-    return std::nullopt;
+  if (timer == nullptr || timer->expirations == 0) return 0;
   set_ready(file, *timer, false);
-  thread.put(thread.argument(1), std::exchange(timer->expirations, 0));
-  return answer(thread, sizeof timer->expirations);
+  return std::exchange(timer->expirations, 0);
 }
 
 TrappedCalls timer_calls() {

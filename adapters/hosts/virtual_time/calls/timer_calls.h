@@ -1,6 +1,6 @@
 #pragma once
 
-#include <optional>
+#include <cstdint>
 
 #include "adapters/hosts/virtual_time/calls/call_table.h"
 
@@ -9,7 +9,7 @@ namespace causalcheck::virtual_time {
 /// Returns when the next one is due.
 [[nodiscard]] Nanos fire_due_timers(Simulation& simulation);
 
-/// Answers a read of Call::file, if that is a timerfd that has expired.
-[[nodiscard]] std::optional<Next> read_timer_file(Thread& thread);
+/// What a read of Call::file returns, if that is a timerfd that has expired. Otherwise 0.
+[[nodiscard]] std::uint64_t take_expirations(Thread& thread);
 
 }  // namespace causalcheck::virtual_time

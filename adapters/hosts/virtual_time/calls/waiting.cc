@@ -5,8 +5,6 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 
-#include <filesystem>
-
 #include "adapters/hosts/virtual_time/errors.h"
 #include "adapters/hosts/virtual_time/signals.h"
 
@@ -27,15 +25,6 @@ std::optional<Nanos> time_at(const Thread& thread, Word address, Nanos unit) {
   return time.tv_sec * kSecond + time.tv_nsec * unit;
 }
 
-std::optional<Nanos> timeout_of_socket(int file, short events) {
-  timeval time{};
-  socklen_t size = sizeof time;
-  ::getsockopt(file, SOL_SOCKET, events == POLLIN ? SO_RCVTIMEO : SO_SNDTIMEO, &time, &size);
-  const Nanos timeout =
-      std::min(time.tv_sec, kForEver / kSecond) * kSecond + time.tv_usec * kMicrosecond;
-  return timeout == 0 ? std::nullopt : std::optional(timeout);
-}
-
 }  // namespace
 
 // The kernel acts on this number only behind a call that has really run.
@@ -45,9 +34,14 @@ Next answer_interrupted(Thread& thread) {
   return answer(thread, -kRestartIfHandlerAllows);
 }
 
-Next refuse_call(Simulation& simulation, Thread& thread, const char* name) {
-  simulation.outcome.deviations.insert(std::string(name) + " is not simulated, and was refused");
+Next refuse_call(Simulation& simulation, Thread& thread, const std::string& name, Harm harm) {
+  simulation.deviate(name + " is not simulated, and was refused", harm);
   return answer(thread, -ENOSYS);
+}
+
+Next run_unsimulated(Simulation& simulation, const std::string& name) {
+  simulation.deviate(name + " is not simulated");
+  return Next::kResume;
 }
 
 Next sleep_for(Simulation& simulation, Thread& thread, Nanos span) {
@@ -92,19 +86,36 @@ Nanos time_left(const Simulation& simulation, const Thread& thread) {
       0, deadline->reading - kTimerSlack - simulation.read_clock(thread, deadline->clock));
 }
 
-bool is_ready(int file, short events) {
+FileDescriptor duplicate(const FileDescriptor& file) {
+  return FileDescriptor(checked(::fcntl(file.get(), F_DUPFD_CLOEXEC, 0), "copy a descriptor"));
+}
+
+bool is_ready(int file, short events, short wakes) {
   pollfd one{file, events, 0};
   while (::poll(&one, 1, 0) < 0 && errno == EINTR) {
   }
-  return one.revents != 0;
+  return (one.revents & wakes) != 0;
+}
+
+bool has_option(int socket, int name, int wanted) {
+  int value = 0;
+  socklen_t size = sizeof value;
+  return ::getsockopt(socket, SOL_SOCKET, name, &value, &size) == 0 && value == wanted;
+}
+
+std::optional<Nanos> timeout_of_socket(int file, short events) {
+  timeval time{};
+  socklen_t size = sizeof time;
+  ::getsockopt(file, SOL_SOCKET, events == POLLIN ? SO_RCVTIMEO : SO_SNDTIMEO, &time, &size);
+  const Nanos timeout =
+      std::min(time.tv_sec, kForEver / kSecond) * kSecond + time.tv_usec * kMicrosecond;
+  return timeout == 0 ? std::nullopt : std::optional(timeout);
 }
 
 bool has_signal_to_read(Thread& thread, int file) {
   const SignalSet wanted = thread.process->signals_of_files;
-  if (wanted == 0 || (wanted & pending_signals(thread)) == 0) return false;
-  std::error_code closed;
-  return std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(file), closed) ==
-         "anon_inode:[signalfd]";
+  return wanted != 0 && (wanted & pending_signals(thread)) != 0 &&
+         link_text(own_path_of(file)) == kSignalfdName;
 }
 
 Next await_file(Simulation& simulation, Thread& thread, short events) {
@@ -113,12 +124,22 @@ Next await_file(Simulation& simulation, Thread& thread, short events) {
     wait_at_most(simulation, thread, timeout_of_socket(call.file.get(), events));
   const bool is_late = is_due(simulation, thread);
   if (!is_late && !is_interrupted(thread)) {
+    if (call.deadline) call.reply_at_stop = -EINTR;
+    if (call.bytes_done > 0) call.reply_at_stop = call.bytes_done;
+    call.kept_file = duplicate(call.file);
     thread.awaited.push_back({std::move(call.file), events});
     return Next::kPark;
   }
   if (call.bytes_done > 0) return answer(thread, static_cast<std::int64_t>(call.bytes_done));
   if (is_late) return answer(thread, thread.number() == SYS_connect ? -EINPROGRESS : -EAGAIN);
   return call.deadline ? answer(thread, -EINTR) : answer_interrupted(thread);
+}
+
+void need_descriptor(Simulation& simulation, const Thread& thread) {
+  if (!thread.call->has_lost_descriptor) return;
+  simulation.deviate(
+      "a call failed, since another thread had closed its descriptor while it waited");
+  throw CallError{EBADF};
 }
 
 bool is_blocking(const Thread& thread) {

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <cerrno>
 #include <functional>
 #include <optional>
+#include <string>
 
 #include "adapters/hosts/virtual_time/calls/call_table.h"
 
@@ -18,7 +20,17 @@ inline Next answer(Thread& thread, std::int64_t result) {
 Next answer_interrupted(Thread& thread);
 
 /// The call fails with ENOSYS, which Linux would not do. `name` is for the user.
-Next refuse_call(Simulation& simulation, Thread& thread, const char* name);
+Next refuse_call(Simulation& simulation, Thread& thread, const std::string& name,
+                 Harm harm = Harm::kWrongResult);
+
+/// The call runs as it is, although what the user knows as `name` may not act as on Linux.
+Next run_unsimulated(Simulation& simulation, const std::string& name);
+
+/// Returns `wait`, which SIGSTOP is to end with EINTR, although no handler runs.
+inline Next unless_stopped(Thread& thread, Next wait) {
+  thread.call->reply_at_stop = -EINTR;
+  return wait;
+}
 
 /// Nothing ends it earlier, and then Call::has_slept is set.
 Next sleep_for(Simulation& simulation, Thread& thread, Nanos span);
@@ -39,16 +51,26 @@ void wait_until(Thread& thread, ClockKind clock, std::optional<Nanos> time);
 [[nodiscard]] bool is_due(const Simulation& simulation, const Thread& thread);
 [[nodiscard]] Nanos time_left(const Simulation& simulation, const Thread& thread);
 
-/// Whether poll would report anything of our descriptor `file`.
-[[nodiscard]] bool is_ready(int file, short events);
+[[nodiscard]] FileDescriptor duplicate(const FileDescriptor& file);
+
+/// Whether poll would report any of `wakes` of our descriptor `file`.
+[[nodiscard]] bool is_ready(int file, short events, short wakes = ~0);
+
+/// `name` is of the level SOL_SOCKET.
+[[nodiscard]] bool has_option(int socket, int name, int wanted);
+/// Its SO_RCVTIMEO for POLLIN, or else its SO_SNDTIMEO.
+[[nodiscard]] std::optional<Nanos> timeout_of_socket(int file, short events);
 
 /// Whether `file` is a signalfd that the thread could read. Polling our copy would show our own
 /// signals.
 [[nodiscard]] bool has_signal_to_read(Thread& thread, int file);
 
 /// For a blocking call that cannot go on until Call::file has `events`. It ends as Linux ends it,
-/// for a signal or at the timeout of a socket.
+/// for a signal, a stop, or at the timeout of a socket.
 Next await_file(Simulation& simulation, Thread& thread, short events);
+
+/// Fails the call with EBADF, as a deviation, if it has lost its descriptor while it waited.
+void need_descriptor(Simulation& simulation, const Thread& thread);
 
 /// Whether Call::file lacks O_NONBLOCK.
 [[nodiscard]] bool is_blocking(const Thread& thread);

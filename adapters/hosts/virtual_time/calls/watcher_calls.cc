@@ -113,6 +113,7 @@ Next on_listener_request(Simulation& simulation, Thread& thread) {
 bool may_concern_folder(const Thread& thread) {
   const long number = thread.number();
   if (number == SYS_rt_sigaction) return false;  // no signal interrupts our listener
+  if (number == SYS_io_setup || number == SYS_io_uring_setup) return false;  // we refuse them
   if (number == SYS_open || number == SYS_openat) {
     const int position = number == SYS_openat ? 1 : 0;
     if ((thread.int_argument(position + 1) & (O_ACCMODE | O_CREAT | O_TRUNC)) != O_RDONLY)
