@@ -73,6 +73,7 @@ causalcheck_add_library(
     campaign/named_test.cc campaign/named_test.h
     campaign/named_test_replay.cc
     campaign/orphaned_failures.cc
+    campaign/remote_deadline.h
     campaign/runner_report.h
     campaign/test_places.cc campaign/test_places.h
     campaign/offered.cc campaign/offered.h

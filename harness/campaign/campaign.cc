@@ -17,6 +17,7 @@
 #include "harness/campaign/evidence_planner.h"
 #include "harness/campaign/intermission.h"
 #include "harness/campaign/machine_load.h"
+#include "harness/campaign/remote_deadline.h"
 #include "harness/campaign/subject.h"
 #include "harness/report/summary/step_text.h"
 #include "harness/run/inconclusive.h"
@@ -323,7 +324,7 @@ std::optional<std::uint64_t> Campaign::take_seed(std::uint32_t number) {
 // False when the campaign cannot go on.
 bool Campaign::run_seed(Job& job, Worker& worker, std::uint64_t index) {
   if (options_.before_run) options_.before_run(job.seed);
-  if (!worker.select(job.seed)) return true;
+  if (const RemoteDeadline end(worker, options_, began_); !worker.select(job.seed)) return true;
   if (job.summary.runs == 0 && aim_of(job.seed)) trials_end_ = elapsed();
   while (true) {
     const std::optional<Verdict> verdict = run_one(job, worker, index);
@@ -347,8 +348,15 @@ bool Campaign::run_seed(Job& job, Worker& worker, std::uint64_t index) {
 
 // None when the campaign cannot go on.
 std::optional<Verdict> Campaign::run_one(Job& job, Worker& worker, std::uint64_t index) {
+  std::optional<RemoteDeadline> end(std::in_place, worker, options_, began_);
   RunResult result = worker.run();
   const bool overdue = result.failure && result.failure->kind == RunFailure::Kind::kOverdue;
+  const auto has_run = [](const std::unique_ptr<Job>& one) { return one->runs > 0; };
+  if (overdue && end->has_passed() && std::ranges::any_of(jobs_, has_run)) {
+    note_problem(job, fmt::format("seed {} was not tested: {}", job.seed, result.failure->text));
+    return Verdict::kUnknown;  // and it is not counted, as if it had not begun
+  }
+  end.reset();
   job.overdue = overdue ? job.overdue + 1 : 0;
   if (overdue && !stopped() && !worker.abandoned() && job.overdue < kOverdueInARowMax) {
     // All its clients came back in the end: it has no verdict, and the next one may fare better.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -30,6 +31,8 @@ class RunsRemotely {
   /// Calls `note_progress` while it waits.
   [[nodiscard]] virtual RemoteRun run(const Plan& plan, const RunnerOptions& options,
                                       const std::function<void()>& note_progress) = 0;
+  /// Real time does not bound such a run. One that is under way at `time` fails as overdue.
+  virtual void give_up_at(std::optional<std::chrono::steady_clock::time_point> time) = 0;
   /// The files and variables in which the last run differs from the one saved in `folder`, in
   /// words. None if the folder does not tell.
   [[nodiscard]] virtual std::optional<std::vector<std::string>> changes_since(

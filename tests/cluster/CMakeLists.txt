@@ -1,4 +1,5 @@
 causalcheck_add_python_test(cluster/cluster_file_test.py)
+causalcheck_add_python_test(cluster/deviations_test.py)
 causalcheck_add_python_test(cluster/long_faults_test.py)
 causalcheck_add_python_test(cluster/no_harm_test.py)
 causalcheck_add_python_test(cluster/outside_ends_test.py)

@@ -10,6 +10,7 @@
 #include "adapters/hosts/cluster/simulation_inputs.h"
 #include "adapters/hosts/virtual_time/kept_inputs.h"
 #include "adapters/hosts/virtual_time/requests.h"
+#include "harness/formats/json/json_text.h"
 #include "harness/run/inconclusive.h"
 #include "harness/run/interrupted.h"
 #include "harness/support/files/files.h"
@@ -87,9 +88,12 @@ Result<std::unique_ptr<Backend>> SimulatedCluster::make(const ClusterFile& file,
 
 RemoteRun SimulatedCluster::run(const Plan& plan, const RunnerOptions& options,
                                 const std::function<void()>& note_progress) {
+  const auto is_late = [this] {
+    return deadline_ && std::chrono::steady_clock::now() >= deadline_;
+  };
   const auto goes_on = [&] {
     note_progress();
-    return !process_is_interrupted && (options.stop == nullptr || !*options.stop);
+    return !is_late() && !process_is_interrupted && (options.stop == nullptr || !*options.stop);
   };
   SimulatedRequest done = simulate_cluster(file(), path_,
                                            {{},
@@ -105,7 +109,10 @@ RemoteRun SimulatedCluster::run(const Plan& plan, const RunnerOptions& options,
   logs_.clear();
   RemoteRun run;
   const std::string advice = real_time_advice(file(), path_);
-  if (!done.reply && !goes_on()) {
+  if (!done.reply && is_late()) {
+    run.result.failure = {RunFailure::Kind::kOverdue,
+                          "the run was given up at the end of the campaign's time; " + advice};
+  } else if (!done.reply && !goes_on()) {
     cut_off_by("interrupted before the nodes had had time to recover", run.result.report);
   } else if (!done.reply) {
     run.result.failure = {RunFailure::Kind::kOverdue, why_not_simulated(outcome_, advice)};
@@ -119,7 +126,17 @@ RemoteRun SimulatedCluster::run(const Plan& plan, const RunnerOptions& options,
     run.other_lines = {fmt::format(R"({{"note":"virtual-time","digest":"{:016x}","ms":{}}})",
                                    outcome_.digest, outcome_.nanoseconds / 1'000'000)};
   }
-  // No wrong result can come of a refused call or a slow thread, but an exit or a timeout can.
+  for (const std::string& deviation : outcome_.deviations) {
+    std::string& note = run.other_lines.emplace_back(R"({"note":"deviation","text":)");
+    append_json_string(note, deviation);
+    note += '}';
+  }
+  // Without its violation, a broken guarantee is excused like an exit or a timeout.
+  for (Judgement& judgement : run.result.report.guarantees) {
+    const bool is_timeout = &judgement == &run.result.report[Guarantee::kConvergence];
+    if (outcome_.spoils_results || (is_timeout && !outcome_.deviations.empty()))
+      judgement.violation.reset();
+  }
   if (const std::string doubt = deviations_text(outcome_, advice); !doubt.empty())
     excuse_store(doubt, run.history, run.result);
   return run;

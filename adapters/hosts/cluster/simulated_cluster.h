@@ -27,6 +27,10 @@ class SimulatedCluster final : public ClusterBackend, public RunsRemotely {
   [[nodiscard]] std::optional<std::vector<std::string>> changes_since(
       const std::string& folder) const override;
 
+  void give_up_at(std::optional<std::chrono::steady_clock::time_point> time) override {
+    deadline_ = time;
+  }
+
   [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override {
     own.remote = this;
     return ClusterBackend::fault_powers(std::move(own));
@@ -46,6 +50,7 @@ class SimulatedCluster final : public ClusterBackend, public RunsRemotely {
   const std::string path_;
   virtual_time::SimulatorOutcome outcome_{};  // of the last run
   std::vector<GuestReply::Log> logs_{};
+  std::optional<std::chrono::steady_clock::time_point> deadline_{};
 };
 
 }  // namespace causalcheck
