@@ -47,6 +47,7 @@ class Campaign {
   void run_jobs(WatchList& watches);
   void work(std::uint32_t number, WatchList& watches);
   std::optional<std::uint64_t> take_seed(std::uint32_t number);
+  [[nodiscard]] bool has_no_run() const;
   bool run_seed(Job& job, Worker& worker, std::uint64_t index);
   std::optional<Verdict> run_one(Job& job, Worker& worker, std::uint64_t index);
   void count(Job& job, const Worker& worker, RunResult& result);
@@ -321,10 +322,15 @@ std::optional<std::uint64_t> Campaign::take_seed(std::uint32_t number) {
   return index;
 }
 
+bool Campaign::has_no_run() const {
+  return std::ranges::none_of(jobs_, [](const std::unique_ptr<Job>& job) { return job->runs > 0; });
+}
+
 // False when the campaign cannot go on.
 bool Campaign::run_seed(Job& job, Worker& worker, std::uint64_t index) {
   if (options_.before_run) options_.before_run(job.seed);
-  if (const RemoteDeadline end(worker, options_, began_); !worker.select(job.seed)) return true;
+  if (const RemoteDeadline end(worker, options_, began_, has_no_run()); !worker.select(job.seed))
+    return true;
   if (job.summary.runs == 0 && aim_of(job.seed)) trials_end_ = elapsed();
   while (true) {
     const std::optional<Verdict> verdict = run_one(job, worker, index);
@@ -348,11 +354,10 @@ bool Campaign::run_seed(Job& job, Worker& worker, std::uint64_t index) {
 
 // None when the campaign cannot go on.
 std::optional<Verdict> Campaign::run_one(Job& job, Worker& worker, std::uint64_t index) {
-  std::optional<RemoteDeadline> end(std::in_place, worker, options_, began_);
+  std::optional<RemoteDeadline> end(std::in_place, worker, options_, began_, has_no_run());
   RunResult result = worker.run();
   const bool overdue = result.failure && result.failure->kind == RunFailure::Kind::kOverdue;
-  const auto has_run = [](const std::unique_ptr<Job>& one) { return one->runs > 0; };
-  if (overdue && end->has_passed() && std::ranges::any_of(jobs_, has_run)) {
+  if (overdue && end->has_passed() && !has_no_run()) {
     note_problem(job, fmt::format("seed {} was not tested: {}", job.seed, result.failure->text));
     return Verdict::kUnknown;  // and it is not counted, as if it had not begun
   }

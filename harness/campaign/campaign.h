@@ -158,6 +158,7 @@ struct CampaignOptions {
   std::function<std::uint32_t()> jobs_for_load{};
   /// If set, it gets the history of the run of `first_seed` as a file, unless it has one.
   std::shared_ptr<std::string> first_history{};
+  bool is_max_time_given = false;  // by the user, and not by a default budget
 };
 
 /// A kind of violation that a campaign met, and the lowest seed that showed it.

@@ -15,8 +15,12 @@ class RemoteDeadline {
  public:
   using Clock = std::chrono::steady_clock;
 
-  RemoteDeadline(const Worker& worker, const CampaignOptions& options, Clock::time_point began)
-      : remote_(options.time ? dynamic_cast<RunsRemotely*>(worker.backend()) : nullptr) {
+  /// Unless the user has set the limit, a campaign that `has_no_run` yet gets to finish one.
+  RemoteDeadline(const Worker& worker, const CampaignOptions& options, Clock::time_point began,
+                 bool has_no_run)
+      : remote_(options.time && (options.is_max_time_given || !has_no_run)
+                    ? dynamic_cast<RunsRemotely*>(worker.backend())
+                    : nullptr) {
     // About as long as a run with long faults takes in real time.
     constexpr std::chrono::seconds kGrace{30};
     if (remote_ == nullptr) return;

@@ -33,6 +33,9 @@ class RunsRemotely {
                                       const std::function<void()>& note_progress) = 0;
   /// Real time does not bound such a run. One that is under way at `time` fails as overdue.
   virtual void give_up_at(std::optional<std::chrono::steady_clock::time_point> time) = 0;
+  /// `notes` are those of a saved history. A run that has the digest of an earlier release among
+  /// them gets that one in its own history.
+  virtual void replay_with(std::vector<std::string> notes) = 0;
   /// The files and variables in which the last run differs from the one saved in `folder`, in
   /// words. None if the folder does not tell.
   [[nodiscard]] virtual std::optional<std::vector<std::string>> changes_since(

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <map>
@@ -135,8 +136,13 @@ RemoteRun SimulatedCluster::run(const Plan& plan, const RunnerOptions& options,
     run = std::move(done.reply->run);
     logs_ = std::move(done.reply->logs);
     for (const std::string& secret : done.reply->secrets) learn_secret(secret);
-    run.other_lines = {fmt::format(R"({{"note":"virtual-time","digest":"{:016x}","ms":{}}})",
-                                   outcome_.public_digest, outcome_.nanoseconds / 1'000'000)};
+    const auto note_of = [this](std::uint64_t digest) {
+      return fmt::format(R"({{"note":"virtual-time","digest":"{:016x}","ms":{}}})", digest,
+                         outcome_.nanoseconds / 1'000'000);
+    };
+    // The full digest could confirm the guess of a password, so no new file gets it.
+    const bool was_saved = std::ranges::count(saved_notes_, note_of(outcome_.digest)) > 0;
+    run.other_lines = {note_of(was_saved ? outcome_.digest : outcome_.public_digest)};
   }
   for (const std::string& deviation : outcome_.deviations) {
     std::string& note = run.other_lines.emplace_back(R"({"note":"deviation","text":)");

@@ -32,6 +32,7 @@ class SimulatedCluster final : public ClusterBackend, public RunsRemotely {
   void give_up_at(std::optional<std::chrono::steady_clock::time_point> time) override {
     deadline_ = time;
   }
+  void replay_with(std::vector<std::string> notes) override { saved_notes_ = std::move(notes); }
 
   [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override {
     own.remote = this;
@@ -54,6 +55,7 @@ class SimulatedCluster final : public ClusterBackend, public RunsRemotely {
   const NamedInputs named_;
   virtual_time::SimulatorOutcome outcome_{};  // of the last run
   std::vector<GuestReply::Log> logs_{};
+  std::vector<std::string> saved_notes_{};
   std::optional<std::chrono::steady_clock::time_point> deadline_{};
 };
 

@@ -69,7 +69,7 @@ class Digest {
     without_bytes_ = split_mix(without_bytes_ ^ static_cast<std::uint64_t>(number));
   }
   void add(std::string_view bytes) {
-    add(std::ssize(bytes));
+    without_bytes_ = split_mix(without_bytes_ ^ bytes.size());
     value_ = split_mix(value_ ^ std::hash<std::string_view>()(bytes));
   }
   [[nodiscard]] std::uint64_t value() const { return value_; }

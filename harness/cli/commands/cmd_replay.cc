@@ -172,7 +172,8 @@ ExitCode run_replay(const ReplayArguments& a) {
   const auto powers = powers_of(**backend);
   const auto* owner = powers.servers;
   Simulated* const simulation = powers.simulation;
-  const RunsRemotely* const remote = powers.remote;
+  RunsRemotely* const remote = powers.remote;
+  if (remote != nullptr && recorded->file) remote->replay_with(recorded->file->other_lines);
   if (simulation != nullptr) {
     simulation->trace();
   } else if (a.debug && remote != nullptr) {

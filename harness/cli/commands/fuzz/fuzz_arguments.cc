@@ -59,6 +59,7 @@ std::optional<Refusal> take_extent(const FuzzArguments& a, CampaignOptions& opti
     const Attempt<std::chrono::nanoseconds> time = parse_duration(a.max_time);
     if (!time) return Refusal::because("--max-time: " + time.error().text);
     options.max_time = *time;
+    options.is_max_time_given = true;
   }
   options.plans_evidence = true;
   if (!a.shard.empty()) {
