@@ -16,7 +16,7 @@ import (
 )
 
 // Version is that of this library. The program has to be of the same release, or a later one.
-const Version = "0.2.0"
+const Version = "0.3.0"
 
 const (
 	exitSkipped    = 77

@@ -1,7 +1,7 @@
 # What users of the released version have and keep: fixtures/release/README.md. The sanitizers see in other
 # tests what these commands do.
-_causalcheck_name_files(exec_store.cc named_store.cc nodes_store.cc released_commands_test.cc released_files_test.cc table_store.cc
-                        threads_store.cc)
+_causalcheck_name_files(exec_store.cc named_store.cc nodes_store.cc points_store.cc released_commands_test.cc released_files_test.cc
+                        table_store.cc threads_store.cc)
 if(NOT CAUSALCHECK_SANITIZE)
   causalcheck_add_program(NAME released_store SOURCES exec_store.cc)
   causalcheck_add_program(NAME released_threads SOURCES threads_store.cc DEPS causalcheck::threads)
@@ -17,7 +17,8 @@ if(NOT CAUSALCHECK_SANITIZE)
             CAUSALCHECK_THREADS_STORE="$<TARGET_FILE:released_threads>"
     PROGRAMS causalcheck released_regression released_store released_table released_threads)
   set_tests_properties(released_commands_test released_files_test PROPERTIES LABELS release)
-  causalcheck_add_program(NAME released_named SOURCES named_store.cc nodes_store.cc DEPS causalcheck::store_test GTest::gtest_main)
+  causalcheck_add_program(NAME released_named SOURCES named_store.cc nodes_store.cc points_store.cc
+                          DEPS causalcheck::store_test GTest::gtest_main)
   target_compile_options(released_named PRIVATE -O0)
   causalcheck_add_python_test(release/released_runners_test.py LABELS release)
   causalcheck_tests_need(released_runners_test TARGETS released_named)

@@ -32,8 +32,10 @@ const std::string kFourthRelease = kFirstRelease + "/89bfd5b0";
 const std::string kFifthRelease = kFirstRelease + "/ff7145bf";
 const std::string kSixthRelease = kFirstRelease + "/e4c68c1a";
 const std::string kSeventhRelease = kFirstRelease + "/e0a08147";
+const std::string kEighthRelease = kFirstRelease + "/8a5bf9c6";
 // `simulate` in Node.js needs a package from here, which scripts/setup installs.
 const std::string kNodeModules = CAUSALCHECK_SOURCE_DIR "/tests/simulation/node_modules";
+const std::string kHasVirtualTime = "test $(uname -m) = x86_64 && unshare -Urpfm --mount-proc true";
 
 /// The lines of one of its tables, without comments.
 std::vector<std::string> lines_of(const std::string& release, const std::string& table) {
@@ -192,6 +194,10 @@ TEST_P(Released, IsUnderstoodAsItWas) {
   if (needs_node_modules && !fs::exists(kNodeModules) && std::getenv("CAUSALCHECK_CI") == nullptr) {
     GTEST_SKIP() << "there is no " << kNodeModules << "; scripts/setup ci brings it";
   }
+  if (GetParam().second.starts_with("virtual-time") && std::getenv("CAUSALCHECK_CI") == nullptr &&
+      run_in_shell(kHasVirtualTime).exit_code != 0) {
+    GTEST_SKIP() << "virtual time needs user namespaces on x86-64";
+  }
   std::set<std::string> members;
   const std::vector<Typed> lines = typed_by_section(release).at(GetParam().second);
   for (const Typed& typed : lines) {
@@ -228,11 +234,12 @@ INSTANTIATE_TEST_SUITE_P(Fourth, Released, sections_of(kFourthRelease), section_
 INSTANTIATE_TEST_SUITE_P(Fifth, Released, sections_of(kFifthRelease), section_name);
 INSTANTIATE_TEST_SUITE_P(Sixth, Released, sections_of(kSixthRelease), section_name);
 INSTANTIATE_TEST_SUITE_P(Seventh, Released, sections_of(kSeventhRelease), section_name);
+INSTANTIATE_TEST_SUITE_P(Eighth, Released, sections_of(kEighthRelease), section_name);
 
 class ReleasedBackends : public testing::TestWithParam<std::string> {};
 INSTANTIATE_TEST_SUITE_P(Each, ReleasedBackends,
                          testing::Values(kFirstRelease, kSecondRelease, kThirdRelease,
-                                         kFourthRelease));
+                                         kFourthRelease, kEighthRelease));
 
 TEST_P(ReleasedBackends, AreThereWithTheirSettings) {
   const Json answer = Json::parse(run_in_shell("'" CAUSALCHECK_PROGRAM "' backends --json").output);

@@ -66,7 +66,7 @@ std::vector<Json> json_lines_of(const std::string& text) {
 TEST(Released, HistoriesAreReadWhole) {
   for (const std::string& path :
        stored_in({"histories", "runs", "e0d7f7b/runs", "023a68c/runs", "89bfd5b0/runs",
-                  "ff7145bf/runs", "e4c68c1a/runs", "e0a08147/runs"},
+                  "ff7145bf/runs", "e4c68c1a/runs", "e0a08147/runs", "8a5bf9c6/runs"},
                  ".jsonl")) {
     SCOPED_TRACE(path);
     const Attempt<HistoryFile> file = read_history(path);
@@ -96,7 +96,8 @@ TEST(Released, EntriesOfACorpusAreReadWhole) {
   for (const std::string& path :
        stored_in({"corpus", "e0d7f7b/corpus", "023a68c/corpus", "89bfd5b0/corpus",
                   "ff7145bf/corpus", "ff7145bf/project/causalcheck-corpus", "e4c68c1a/corpus",
-                  "e4c68c1a/project/causalcheck-corpus", "e0a08147/corpus"},
+                  "e4c68c1a/project/causalcheck-corpus", "e0a08147/corpus", "8a5bf9c6/corpus",
+                  "8a5bf9c6/project/causalcheck-corpus"},
                  ".json")) {
     SCOPED_TRACE(path);
     const std::string text = read_file(path).value();
@@ -127,9 +128,10 @@ TEST(Released, ADamagedRunInAnEntryOfACorpusIsRefused) {
 }
 
 TEST(Released, PlansKeepTheirBytes) {
-  for (const std::string& path : stored_in({"e0d7f7b/runs", "023a68c/runs", "89bfd5b0/runs",
-                                            "ff7145bf/runs", "e4c68c1a/runs", "e0a08147/runs"},
-                                           "plan.json")) {
+  for (const std::string& path :
+       stored_in({"e0d7f7b/runs", "023a68c/runs", "89bfd5b0/runs", "ff7145bf/runs", "e4c68c1a/runs",
+                  "e0a08147/runs", "8a5bf9c6/runs"},
+                 "plan.json")) {
     const Attempt<LoadedPlan> plan = read_plan(path);
     ASSERT_TRUE(plan) << plan.error().text;
     EXPECT_TRUE(plan->as_saved()) << path;

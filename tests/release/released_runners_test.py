@@ -58,3 +58,7 @@ class Runners(ProgramTest):
 
 class StrictNodes(Runners):
     releases, failure, cpp_test = ("e4c68c1a", "e0a08147"), "happened before it", "Replicas.Hold"
+
+
+class Points(Runners):
+    releases, failure, cpp_test = ("8a5bf9c6",), 'buggify("write fails")', "Points.Hold"

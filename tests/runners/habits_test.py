@@ -152,8 +152,9 @@ class Habits(LibraryTest):
                                   ("CAUSALCHECK_DEBUG", "1", "needs CAUSALCHECK_REPLAY"),
                                   ("CAUSALCHECK", "./absent", "npm install")):
             self.assertIn(text, self.sh("node map.test.js", 1, **{name: value}))
-        self.sh("""sed -i 's/"version": "[^"]*"/"version": "99.0.0"/' node_modules/causalcheck/package.json""")
-        self.assertIn("library has version 99.0.0", self.sh("node map.test.js", 1))
+        for version in "99.0.0", "0.10.0":
+            self.sh(f"""sed -i 's/"version": "[^"]*"/"version": "{version}"/' node_modules/causalcheck/package.json""")
+            self.assertIn(f"library has version {version}", self.sh("node map.test.js", 1))
 
     def test_a_small_run_is_not_announced_by_its_seed_alone(self) -> None:
         said = self.sh("causalcheck fuzz planted:stale-follower --seed 1 --runs 5000 --small-first yes", 1)
@@ -162,8 +163,8 @@ class Habits(LibraryTest):
     def test_the_manifests_agree_with_the_program(self) -> None:
         version = self.sh("causalcheck --version").split()[0]
         for file in ("package.json", "pyproject.toml", "libraries/node/package.json", "libraries/python/pyproject.toml",
-                     "libraries/python/causalcheck/__init__.py"):
-            self.assertRegex((SOURCE / file).read_text(), rf'version\S* (= )?"{version}"')
+                     "libraries/python/causalcheck/__init__.py", "libraries/go/check.go", "libraries/rust/Cargo.toml"):
+            self.assertRegex((SOURCE / file).read_text(), rf'[Vv]ersion\S* (= )?"{version}"')
         top, own = (json.loads((SOURCE / folder / "package.json").read_text()) for folder in (".", "libraries/node"))
         self.assertEqual(top["exports"], {name: "./libraries/node" + file[1:] for name, file in own["exports"].items()})
         self.assertEqual(top["peerDependencies"], own["peerDependencies"])

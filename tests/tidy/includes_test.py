@@ -61,7 +61,7 @@ class InstalledHeaders(unittest.TestCase):
         self.assertEqual(set(MOVED.values()) - INSTALLED, set())
 
     def test_every_released_path_is_installed(self):
-        for release, count in (("e0d7f7b", 567), ("023a68c", 38), ("89bfd5b0", 11), ("ff7145bf", 285), ("e4c68c1a", 11)):
+        for release, count in (("e0d7f7b", 567), ("023a68c", 38), ("89bfd5b0", 11), ("ff7145bf", 285), ("e4c68c1a", 11), ("8a5bf9c6", 2)):
             released = set(lines_of(f"fixtures/release/{release}/headers.txt"))
             self.assertEqual(len(released), count)
             self.assertEqual(released - INSTALLED - MOVED.keys(), set())

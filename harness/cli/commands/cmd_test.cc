@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
+#include <cstring>
 #include <fstream>
 #include <memory>
 #include <string>
@@ -47,13 +48,15 @@ std::string_view major_and_minor(std::string_view version) {
   return version.substr(0, version.find('.', version.find('.') + 1));
 }
 
+/// The program serves the libraries of its own version and of all earlier ones.
 Attempt<void> check_library_version(const std::string& version) {
-  const std::string_view given = major_and_minor(version);
-  if (given.empty() || given == "0.1" || given == major_and_minor(program_version())) return {};
+  const std::string given(major_and_minor(version));
+  const std::string own(major_and_minor(program_version()));
+  if (::strverscmp(given.c_str(), own.c_str()) <= 0) return {};
   return Refusal::because(fmt::format(
       "the test's library has version {}, but this program has version {}. Install both from one "
       "release, or set CAUSALCHECK to the path of a program of version {}",
-      version, program_version(), major_and_minor(version)));
+      version, program_version(), given));
 }
 
 /// The shell command that starts the test as an adapter. It moves the protocol to descriptors 3 and

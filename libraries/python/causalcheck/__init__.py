@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 __all__ = ["Keys", "Log", "Rejected", "Undecodable", "assert_conforms", "assert_holds", "nodes", "serve", "serve_async",
            "serve_folder"]
-__version__ = "0.2.0"
+__version__ = "0.3.0"
 
 _Json = dict[str, Any]
 _Value = Union[str, bytes]
