@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "harness/run/run_again.h"
-#include "harness/shrink/budget.h"
 #include "harness/shrink/replay/classes.h"
 #include "harness/shrink/shrinker.h"
 
@@ -73,8 +72,7 @@ ShrinkTrial trial_of(const RunResult& result, const Runner& runner, std::string_
 
 ShrunkPlan shrink_plan(const std::function<ShrinkTrial(const Plan&)>& run, const Plan& failing,
                        std::string_view kind, const ShrinkOptions& options) {
-  ShrinkBudget budget(options);
-  return Shrinker(run, failing, kind, options, budget).shrink();
+  return Shrinker(run, failing, kind, options).shrink();
 }
 
 ShrinkResult shrink(Runner& runner, const Plan& failing, std::string_view kind,

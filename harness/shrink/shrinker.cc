@@ -44,6 +44,17 @@ std::uint64_t key_of(const Plan& plan) {
 }  // namespace
 
 Shrinker::Shrinker(const Run& run, const Plan& failing, std::string_view kind,
+                   const ShrinkOptions& options)
+    : run_(run),
+      options_(options),
+      own_budget_(std::make_shared<ShrinkBudget>(options)),
+      budget_(*own_budget_),
+      kind_(kind),
+      clients_(failing.clients) {
+  best_.plan = failing;
+}
+
+Shrinker::Shrinker(const Run& run, const Plan& failing, std::string_view kind,
                    const ShrinkOptions& options, ShrinkBudget& budget)
     : run_(run), options_(options), budget_(budget), kind_(kind), clients_(failing.clients) {
   best_.plan = failing;

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <unordered_set>
@@ -23,6 +24,8 @@ class Shrinker {
   using Run = std::function<ShrinkTrial(const Plan&)>;
 
   /// All that is handed over must outlive this object.
+  Shrinker(const Run& run, const Plan& failing, std::string_view kind,
+           const ShrinkOptions& options);
   Shrinker(const Run& run, const Plan& failing, std::string_view kind, const ShrinkOptions& options,
            ShrinkBudget& budget);
   [[nodiscard]] ShrunkPlan shrink();
@@ -62,6 +65,7 @@ class Shrinker {
 
   const Run& run_;
   const ShrinkOptions& options_;
+  std::shared_ptr<ShrinkBudget> own_budget_{};  // unless one was handed over
   ShrinkBudget& budget_;
   std::string kind_;
   Clock::time_point reported_ = Clock::now();

@@ -289,6 +289,10 @@ std::string api_answer(std::uint64_t id, const Datum& api) {
   return (is_utf8(line) ? std::move(line) : as_utf8(line)) + "}\n";
 }
 
+std::string calls_answer(std::uint64_t id, std::span<const ApiCall> calls) {
+  return calls_answer(id, calls, Datum());
+}
+
 std::string calls_answer(std::uint64_t id, std::span<const ApiCall> calls, const Datum& points,
                          bool is_packed) {
   std::vector<Datum> results;

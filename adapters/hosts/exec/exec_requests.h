@@ -71,6 +71,7 @@ struct ExecRequest {
 [[nodiscard]] std::string call_answer(std::uint64_t id, const Call& call, Reply reply);
 [[nodiscard]] std::string api_answer(std::uint64_t id, const Datum& api);
 /// `calls` have their replies, and did not overlap.
+[[nodiscard]] std::string calls_answer(std::uint64_t id, std::span<const ApiCall> calls);
 [[nodiscard]] std::string calls_answer(std::uint64_t id, std::span<const ApiCall> calls,
                                        const Datum& points, bool is_packed = false);
 [[nodiscard]] std::string commit_answer(std::uint64_t id, const Ack& ack);

@@ -2,6 +2,8 @@
 
 namespace causalcheck {
 
+Result<ServerFolder> ServerFolder::make(std::string_view purpose) { return make(purpose, {}); }
+
 Result<ServerFolder> ServerFolder::make(std::string_view purpose,
                                         const std::filesystem::path& place) {
   Result<std::unique_ptr<Supervisor>> supervisor = Supervisor::start();

@@ -16,8 +16,9 @@ namespace causalcheck {
 class ServerFolder {
  public:
   /// Makes `causalcheck-<purpose>-XXXXXX`, in `place` if there is one. Errors: kUnavailable.
+  [[nodiscard]] static Result<ServerFolder> make(std::string_view purpose);
   [[nodiscard]] static Result<ServerFolder> make(std::string_view purpose,
-                                                 const std::filesystem::path& place = {});
+                                                 const std::filesystem::path& place);
 
   [[nodiscard]] const std::string& path() const { return path_; }
 

@@ -121,16 +121,17 @@ bool Supervisor::receive(std::string& bytes, Clock::time_point until, int* passe
   }
 }
 
-Result<std::string> Supervisor::ask(std::string_view command) { return ask(command, nullptr); }
+Result<std::string> Supervisor::ask(std::string_view command) { return exchange(command, nullptr); }
 
 Result<int> Supervisor::make_socket() {
   int passed = -1;
-  if (const Result<std::string> answer = ask("socket", &passed); !answer) return answer.error();
+  if (const Result<std::string> answer = exchange("socket", &passed); !answer)
+    return answer.error();
   if (passed < 0) return Error(ErrorCode::kUnavailable, reason(EMFILE));
   return passed;
 }
 
-Result<std::string> Supervisor::ask(std::string_view command, int* passed) {
+Result<std::string> Supervisor::exchange(std::string_view command, int* passed) {
   const auto failed = [](std::string why) {
     return Error(ErrorCode::kUnavailable, std::move(why));
   };
@@ -160,6 +161,10 @@ Result<void> Supervisor::forget_mount(const std::filesystem::path& path) {
   const Result<std::string> answer = ask("forget " + path.string());
   if (answer.has_error()) return answer.error();
   return {};
+}
+
+Result<std::string> Supervisor::make_folder(std::string_view purpose) {
+  return make_folder(purpose, {});
 }
 
 Result<std::string> Supervisor::make_folder(std::string_view purpose,

@@ -46,12 +46,13 @@ class Supervisor {
   [[nodiscard]] Result<void> forget_mount(const std::filesystem::path& path);
   /// Makes `causalcheck-<purpose>-XXXXXX` below $TMPDIR or /tmp, which goes at the end with all
   /// that is in it, after the server and the mounts. Its absolute path. With `place` it is there.
+  [[nodiscard]] Result<std::string> make_folder(std::string_view purpose);
   [[nodiscard]] Result<std::string> make_folder(std::string_view purpose,
-                                                const std::filesystem::path& place = {});
+                                                const std::filesystem::path& place);
 
  private:
   Supervisor(int socket, std::unique_ptr<ChildProcess> process);
-  [[nodiscard]] Result<std::string> ask(std::string_view command, int* passed);
+  [[nodiscard]] Result<std::string> exchange(std::string_view command, int* passed);
   /// What comes within the time; false: the end, or too late. `passed`, if not null, gets the
   /// descriptor that comes with it.
   bool receive(std::string& bytes, std::chrono::steady_clock::time_point until,

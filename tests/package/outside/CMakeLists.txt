@@ -19,7 +19,7 @@ foreach(target IN ITEMS
     message(FATAL_ERROR "the package has no target causalcheck::${target}")
   endif()
 endforeach()
-add_executable(released_program released_program.cc)
+add_executable(released_program released_overloads.cc released_program.cc)
 target_link_libraries(released_program PRIVATE causalcheck::adapters causalcheck::child causalcheck::doctor
                       causalcheck::harness causalcheck::servers causalcheck::rapidcheck)
 add_test(NAME released_program COMMAND released_program)
