@@ -67,6 +67,7 @@ causalcheck_add_program(
   SOURCES
     adapter_skeleton.cc adapter_skeleton.h
     exit_code.h
+    go_test_skeleton.cc go_test_skeleton.h
     help.cc help.h
     interrupt.cc interrupt.h
     main.cc

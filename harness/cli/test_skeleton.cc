@@ -1,13 +1,12 @@
 #include "harness/cli/test_skeleton.h"
 
 #include <boost/algorithm/string/replace.hpp>
-#include <fstream>
 #include <set>
-#include <sstream>
 #include <system_error>
 #include <utility>
 
 #include "harness/cli/example_stores.h"
+#include "harness/cli/go_test_skeleton.h"
 #include "harness/cli/options/values.h"
 #include "harness/support/files/files.h"
 #include "harness/support/text/shell_word.h"
@@ -27,16 +26,6 @@ bool file_mentions(const fs::path& file, std::string_view word) {
   return text && text->find(word) != std::string::npos;
 }
 
-/// The nearest go.mod in `project` or above it, or an empty path.
-fs::path go_module_file(const fs::path& project) {
-  std::error_code error;
-  for (fs::path folder = fs::weakly_canonical(fs::absolute(project, error), error);
-       folder.has_relative_path(); folder = folder.parent_path()) {
-    if (project_has(folder, "go.mod")) return folder / "go.mod";
-  }
-  return {};
-}
-
 /// Empty unless the manifests of `project` are those of one language.
 std::string language_of_project(const fs::path& project) {
   const char* const script = project_has(project, "tsconfig.json") ? "typescript" : "node";
@@ -47,7 +36,7 @@ std::string language_of_project(const fs::path& project) {
         std::pair("CMakeLists.txt", "cpp")}) {
     if (project_has(project, manifest)) languages.insert(language);
   }
-  if (languages.empty() && !go_module_file(project).empty()) return "go";
+  if (languages.empty() && is_in_go_module(project)) return "go";
   return languages.size() == 1 ? *languages.begin() : "";
 }
 
@@ -63,25 +52,6 @@ std::string library_path(const OwnPlace& place, const char* language) {
   return shell_word(
       (place.libraries.empty() ? "/where/causalcheck/is/libraries" : place.libraries) + '/' +
       language);
-}
-
-/// The package of the Go files in `project`, but for programs that the build ignores.
-std::string go_package_of(const fs::path& project) {
-  std::error_code error;
-  for (const fs::directory_entry& entry : fs::directory_iterator(project, error)) {
-    if (entry.path().extension() != ".go" || file_mentions(entry, "build ignore")) continue;
-    std::ifstream file(entry.path());
-    bool in_comment = false;
-    for (std::string line; std::getline(file, line);) {
-      in_comment = (in_comment || line.starts_with("/*")) && line.find("*/") == std::string::npos;
-      std::string keyword;
-      std::string name;
-      std::istringstream(line) >> keyword >> name;
-      if (in_comment || keyword != "package") continue;
-      return name.ends_with("_test") ? name.substr(0, name.rfind('_')) : name;
-    }
-  }
-  return "@name@_test";
 }
 
 /// Jest runs CommonJS without any setup, and TypeScript through the project's transform.
@@ -128,16 +98,6 @@ Skeleton python_test_skeleton(const fs::path& project, const OwnPlace& place) {
               library_path(place, "python") + "\npython3 -m pytest " + path + '\n'};
 }
 
-Skeleton go_test_skeleton(const fs::path& project, const OwnPlace& place) {
-  std::string text(kGoTableTest);
-  boost::replace_all(text, "@package@", go_package_of(project));
-  const std::string install =
-      file_mentions(go_module_file(project), "causalcheck =>")
-          ? ""
-          : "go mod edit -replace causalcheck=" + library_path(place, "go") + '\n';
-  return {{{"@name@_causalcheck_test.go", text}}, install + "go mod tidy\ngo test\n"};
-}
-
 Attempt<Skeleton> rust_test_skeleton(const fs::path& project, const OwnPlace& place) {
   const fs::path manifest = project / "Cargo.toml";
   if (file_mentions(manifest, "[workspace") && !file_mentions(manifest, "[package]")) {
@@ -173,7 +133,7 @@ Attempt<Skeleton> test_skeleton(std::string language, const fs::path& project,
     return node_test_skeleton(language == "typescript", project, place);
   }
   if (language == "python") return python_test_skeleton(project, place);
-  if (language == "go") return go_test_skeleton(project, place);
+  if (language == "go") return go_test_skeleton(project, library_path(place, "go"));
   if (language == "rust") return rust_test_skeleton(project, place);
   if (language == "cpp" || language == "c++") return cpp_test_skeleton(project, place);
   return Refusal::because(

@@ -2,7 +2,7 @@
 
 import os
 
-from tests.runners.journey import Shared
+from tests.runners.journey import ProjectTest, Shared
 
 PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(kv LANGUAGES CXX)
@@ -61,3 +61,14 @@ class GoogleTest(Shared.Journey):
         link.unlink(missing_ok=True)
         link.symlink_to(self.folder)
         self.sh(f"cd ..; cmake -S '{link}' -B '{link}/build' && cmake --build '{link}/build'")
+
+
+class Dependents(ProjectTest):
+    def test_only_the_project_itself_needs_causalcheck(self) -> None:
+        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 3.25)\nproject(app CXX)\nadd_subdirectory(kv)\n")
+        self.write("kv/CMakeLists.txt", "cmake_minimum_required(VERSION 3.25)\nproject(kv CXX)\ninclude(kv_causalcheck.cmake)\n")
+        self.sh("causalcheck new-adapter kv --kind test --dir kv")
+        configure = "cmake -DCMAKE_FIND_ROOT_PATH=nowhere -DCMAKE_FIND_ROOT_PATH_MODE_PACKAGE=ONLY"
+        self.assertIn("kv_causalcheck_test is left out", self.sh(f"{configure} -B build"))
+        self.assertIn("CausalCheckConfig.cmake", self.sh(f"{configure} -S kv -B own", 1))
+        self.sh(f"{configure} -S kv -B own -DBUILD_TESTING=OFF")

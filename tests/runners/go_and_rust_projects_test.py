@@ -1,4 +1,4 @@
-"""The second process and the line `Again:` run the same test as `go test` or `cargo test` did."""
+"""The second process and the line `Again:` run the same test as `go test` or `cargo test` did, and a new test harms no dependents."""
 
 import os
 import shutil
@@ -187,6 +187,50 @@ class Go(Project):
     def test_new_adapter_works_in_a_subpackage(self) -> None:
         self.assertNotIn("go mod edit", self.sh("cd kv; causalcheck new-adapter shelf --kind test"))
         self.assertIn("checked ", self.sh("go test -v -run Shelf ./kv", CAUSALCHECK_SEED="1", CAUSALCHECK_RUNS="20"))
+
+
+class GoLibrary(Project):
+    def setUp(self) -> None:
+        super().setUp()
+        self.start_project("go", {
+            "go.mod": 'module "example.com/store" // ours\ngo 1.19\nrequire example.com/text v0.0.0\nreplace (\n\texample.com/text => ./text\n)\n',
+            "text/go.mod": "module example.com/text\n", "text/text.go": "package text\n",
+            "store.go": 'package store\n\nimport _ "example.com/store/kv"\n',
+            "kv/kv.go": 'package kv\n\nimport _ "example.com/text"\n', "kv/internal/rows/rows.go": GO_STORE.replace("package kv", "package rows"),
+            "../app/go.mod": "module app\ngo 1.19\nreplace example.com/store => ../ci\nreplace example.com/text => ../ci/text\n",
+            "../app/main.go": 'package main\n\nimport _ "example.com/store"\n\nfunc main() {}\n'})
+        self.env |= {"CAUSALCHECK_SEED": "1", "CAUSALCHECK_RUNS": "20"}
+        self.env["GOFLAGS"] += " -vet=off"
+
+    def add_test(self, arguments: str) -> str:
+        """Types the commands that new-adapter prints."""
+        steps = self.sh(f"causalcheck new-adapter {arguments} --kind test").partition("\nNow:\n")[2]
+        self.assertRegex(self.sh(steps), r"(?m)^PASS$")
+        return steps
+
+    def test_a_test_leaves_go_mod_tidy_working_for_dependents(self) -> None:
+        manifest = self.read("go.mod")
+        self.add_test("notes")
+        self.assertNotIn("go mod edit", self.add_test("second"))
+        self.assertNotIn("#", self.add_test("third --dir causalchecktest"))
+        self.assertEqual(self.read("go.mod"), manifest)
+        self.sh("go mod tidy; go test ./...; cd ../app; go mod tidy; go list -m all; go build")
+
+    def test_a_test_in_the_package_breaks_them_and_says_so(self) -> None:
+        self.write("tool/main.go", "package main\n\nfunc main() {}\n")
+        self.assertIn("go mod tidy fails", self.add_test("tool --dir tool"))
+        self.assertIn('"causalcheck"', self.sh("cd ../app; go mod tidy && go list -m all", 1))
+
+    def test_the_test_reaches_an_internal_package_and_replays_its_failure(self) -> None:
+        self.add_test("notes --dir kv")
+        self.folder /= "kv/causalchecktest"
+        self.sh("""sed -i 's|_ "example.com/store/kv"|"example.com/store/kv/internal/rows"|; s|map.string.string{}|rows.Map{}|
+            s|Get: .*|Get: store.Get,|; s|options :=|rows.Broken = true; &|' notes_causalcheck_test.go""")
+        self.assertIn(" breaks: ", self.sh(line_after("Again", self.sh("go test", 1)), 1))
+
+    def test_the_module_joins_a_workspace(self) -> None:
+        self.sh("cd ..; go work init ci")
+        self.add_test("notes")
 
 
 class Rust(Project):

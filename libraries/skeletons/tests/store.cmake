@@ -1,5 +1,16 @@
-if(NOT TARGET causalcheck::store_test)  # FetchContent may have brought it
+if(DEFINED BUILD_TESTING AND NOT BUILD_TESTING)
+  return()
+endif()
+if(TARGET causalcheck::store_test)
+  # FetchContent has brought it.
+elseif(CMAKE_SOURCE_DIR STREQUAL PROJECT_SOURCE_DIR)
   find_package(CausalCheck REQUIRED COMPONENTS store_test)
+else()  # A project that includes this one does not need CausalCheck.
+  find_package(CausalCheck QUIET COMPONENTS store_test)
+  if(NOT CausalCheck_FOUND)
+    message(STATUS "@name@_causalcheck_test is left out, because CausalCheck was not found")
+    return()
+  endif()
 endif()
 if(NOT TARGET GTest::gtest_main)
   find_package(GTest REQUIRED)

@@ -3,7 +3,7 @@ package @package@
 import (
 	"testing"
 
-	"causalcheck"
+	"causalcheck"@import@
 )
 
 // For crashes and power loss, open the store in env.Folder, and set Folder and Faults.
