@@ -179,6 +179,7 @@ void expect_documented(const std::set<std::string>& members) {
     if (name == "*" || name == "[]") continue;
     if (kOfIds.contains(place.substr(place.rfind('/') + 1))) continue;
     if (place.starts_with("/decided/after_faults")) continue;  // faults, and then verbs
+    if (place.starts_with("/points")) continue;                // the names that a user has chosen
     EXPECT_TRUE(documented.contains(name)) << "docs/spec/json.md does not name " << member;
   }
 }
