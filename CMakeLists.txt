@@ -95,7 +95,7 @@ endif()
 if(PROJECT_IS_TOP_LEVEL)
   include(CompilerCache)
 endif()
-# fmt checks each format string at compile time, which is slow. The other builds, two of them in CI, still do it.
+# fmt checks each format string at compile time, which is slow. The other builds and scripts/tidy still do it.
 if(CAUSALCHECK_QUICK_BUILD AND fmt_VERSION VERSION_LESS 11)
   add_compile_definitions(FMT_CONSTEVAL=)
 endif()

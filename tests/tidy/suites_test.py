@@ -1,6 +1,8 @@
-"""No test is forgotten by the build, and the list of extended tests is current."""
+"""No test is forgotten by the build, the list of extended tests is current, and a change chooses the right ones."""
 
 import re
+import subprocess
+import sys
 import unittest
 
 from tests.program import SOURCE, is_chosen
@@ -23,3 +25,30 @@ class Suites(unittest.TestCase):
         patterns = "a_test.*:b_test.Servers.*:!a_test.*.short"
         for case, is_extended in ("a_test.X.y", True), ("a_test.X.short", False), ("b_test.Servers.y", True), ("b_test.X.y", False):
             self.assertEqual([is_chosen(case, one) for one in ("", patterns, "-" + patterns)], [True, is_extended, not is_extended])
+
+
+class ChosenTests(unittest.TestCase):
+    SAMPLE = ("redis_test", "page_browser_test", "virtual_time_test", "package_test", "watch_test", "manual_docs_guide_races")
+
+    def chosen(self, *paths: str, among: tuple[str, ...] = SAMPLE) -> set[str]:
+        return set(subprocess.check_output([sys.executable, "-B", SOURCE / "scripts/chosen-tests", *paths], input="\n".join(among), text=True).split())
+
+    def test_a_path_chooses_the_tests_of_its_groups(self) -> None:
+        self.assertEqual(self.chosen("adapters/stores/redis/redis_adapter.cc", "page/view/app.js"), {"redis_test", "page_browser_test"})
+        self.assertEqual(self.chosen("harness/run/ending.h"), {"virtual_time_test", "watch_test", "manual_docs_guide_races"})
+        self.assertEqual(self.chosen("CHANGELOG.md"), set())
+        self.assertEqual(self.chosen(), set())
+
+    def test_an_unknown_path_or_a_common_header_chooses_all(self) -> None:
+        for path in "CMakeLists.txt", "tests/program.py", "new/file", "harness/backend.h", "checker/datum.h":
+            self.assertEqual(self.chosen(path), set(self.SAMPLE), path)
+
+    def test_the_file_of_each_extended_test_chooses_it(self) -> None:
+        entries = tuple({*re.findall(r"^(\w+)", (TESTS / "extended_tests.txt").read_text(), re.MULTILINE)})
+        files = {file.stem: str(file.relative_to(SOURCE)) for file in TESTS.glob("*/*_test.*") if file.stem in entries}
+        self.assertEqual(self.chosen(*files.values(), among=tuple(files)), files.keys())
+
+    def test_each_pattern_of_a_path_matches_a_file(self) -> None:
+        rules = (TESTS / "extended_paths.txt").read_text().replace("\n ", " ")
+        for pattern in " ".join(re.findall(r"^([^#\n].*) ->", rules, re.MULTILINE)).split():
+            self.assertTrue(any(SOURCE.glob(pattern)), pattern)
