@@ -108,6 +108,14 @@ TEST_F(Raft, ATermHasToBeSavedOnlyOnceTheNodeHasSentInIt) {
   EXPECT_FALSE(needs_trace());
 }
 
+TEST_F(Raft, AVoteIsSentInTheEventThatCastsIt) {
+  trace();
+  send_after(1, 0, 1);
+  EXPECT_EQ(show(0, {.term = 2, .vote = 1}), "");
+  crash_after(1000, 0);
+  EXPECT_THAT(show(0, {.term = 2}), StartsWith("votes persist"));
+}
+
 TEST_F(Raft, OfARisingTermWhatWasSentLongEnoughAgoIsSaved) {
   trace();
   for (const std::uint32_t node : {0U, 1U}) {
@@ -117,8 +125,8 @@ TEST_F(Raft, OfARisingTermWhatWasSentLongEnoughAgoIsSaved) {
     }
     crash_after(1, node);
   }
-  EXPECT_EQ(show(0, {.term = 4}), "");
-  EXPECT_THAT(show(1, {.term = 3}), HasSubstr("goes back from 4 to 3"));
+  EXPECT_EQ(show(0, {.term = 5}), "");
+  EXPECT_THAT(show(1, {.term = 4}), HasSubstr("goes back from 5 to 4"));
 }
 
 TEST_F(Raft, MissingMembersAreNamed) {

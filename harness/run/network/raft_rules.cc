@@ -71,7 +71,10 @@ std::optional<std::pair<NetworkReport::Watched, std::string>> RaftRules::check(
   // A send may come before a change of the same event, so it counts for the state shown earlier.
   const auto note_events_until = [&](Position tick) {
     for (; send != report.sends.end() && send->at.tick <= tick; ++send) {
-      if (send->from != send->to) note_send(nodes_[send->from % nodes_.size()], send->at.ms);
+      if (send->from == send->to) continue;
+      Node& node = nodes_[send->from % nodes_.size()];
+      node.sent_ms = send->at.ms;
+      note_sent_vote(node);
     }
     for (; fired != report.fired.end() && fired->at.tick <= tick; ++fired)
       nodes_[fired->node % nodes_.size()].has_failed_point = true;
@@ -97,9 +100,9 @@ std::optional<std::pair<NetworkReport::Watched, std::string>> RaftRules::check(
   return std::nullopt;
 }
 
-void RaftRules::note_send(Node& node, std::int64_t ms) {
+void RaftRules::note_sent_vote(Node& node) {
   if (node.vote && *node.vote != (node.unsaved.empty() ? node.saved : node.unsaved.back().vote))
-    node.unsaved.push_back({*node.vote, ms});
+    node.unsaved.push_back({*node.vote, node.since_ms});
 }
 
 void RaftRules::note_time(Node& node, std::int64_t ms) const {
@@ -120,6 +123,7 @@ void RaftRules::note_step(const NetworkStep& step, std::int64_t ms) {
   if (step.kind == kCrash) node = {.saved = node.saved, .sync_ms = node.sync_ms};
   if (step.kind == kPause || step.kind == kResume) {
     node.is_paused = step.kind == kPause;
+    node.since_ms = ms;
     for (Sent& sent : node.unsaved) sent.since_ms = ms;
   }
 }
@@ -136,8 +140,10 @@ std::string RaftRules::check_vote(std::uint32_t id, const State& state, std::int
   const bool was_shown = node.vote && !node.has_failed_point;
   const Vote before = was_shown ? *node.vote : node.saved;
   needs_trace_ = !was_shown && !is_traced_;
+  if (node.vote != now) node.since_ms = ms;
   node.vote = now;
-  if (!is_traced_) note_send(node, ms);
+  // A node that casts a vote sends afterwards, to ask for more or to grant it.
+  if (!is_traced_ || (now.candidate && node.sent_ms == ms)) note_sent_vote(node);
   if (now.term < before.term) {
     return fmt::format("terms persist: that of {} goes back from {} to {}{}", node_name(id),
                        before.term, now.term, when);

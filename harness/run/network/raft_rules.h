@@ -52,12 +52,14 @@ class RaftRules {
   };
   struct Sent {
     Vote vote{};
-    std::int64_t since_ms = 0;  // of the first send, or of the end of a pause
+    std::int64_t since_ms = 0;  // as in Node
   };
   struct Node {
     std::optional<Vote> vote{};  // of this life
     Vote saved{};                // it has sent in this one, and has had time to make it durable
     std::deque<Sent> unsaved{};  // the later ones in which it has sent, the oldest first
+    std::int64_t since_ms = 0;   // of `vote`, or of the end of a pause
+    std::int64_t sent_ms = -1;   // of its last send
     std::int64_t sync_ms = 1;    // the longest
     bool is_paused = false;
     bool has_failed_point = false;  // in this life, so a write of its vote may have failed
@@ -65,7 +67,7 @@ class RaftRules {
 
   [[nodiscard]] static State state_of(const NetworkReport::Watched& watched);
   void note_step(const NetworkStep& step, std::int64_t ms);
-  static void note_send(Node& node, std::int64_t ms);
+  static void note_sent_vote(Node& node);
   void note_time(Node& node, std::int64_t ms) const;
   // Each returns its sentence, or nothing.
   [[nodiscard]] std::string check_vote(std::uint32_t id, const State& state, std::int64_t ms);

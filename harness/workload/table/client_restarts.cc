@@ -62,7 +62,7 @@ void draw_kept_connections(const TableOffer& offer, Plan& plan) {
   const auto has_handle = [](const ScriptEntry& entry) { return entry.invocation.handle != 0; };
   plan.keeps_connections = offer.connects && !offer.network && !plan.faults.empty() &&
                            std::ranges::none_of(plan.script, has_handle) &&
-                           !ShapeDraws(split_mix(plan.seed) + 42).one_in(kRunsPerRenewingRun);
+                           !ShapeDraws(split_mix(plan.seed) + 43).one_in(kRunsPerRenewingRun);
 }
 
 }  // namespace causalcheck
