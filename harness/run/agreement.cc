@@ -10,19 +10,16 @@
 #include "checker/checker.h"
 #include "checker/judge/key_guarantees.h"
 #include "checker/judge/replica_logs.h"
-#include "harness/run/ending.h"
 #include "harness/run/interrupted.h"
 #include "harness/run/subscriptions.h"
 #include "harness/store/offers_api.h"
 #include "harness/store/parsed_offers.h"
 #include "harness/store/served_store.h"
-#include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
 namespace {
 
 constexpr Time kFirstAgreementPause = std::chrono::milliseconds(1);
-constexpr Time kLongestAgreementPause = std::chrono::milliseconds(100);
 
 /// Whether the adapter says that each client has a connection of its own.
 bool has_own_connections(Backend& backend) {
@@ -255,22 +252,10 @@ bool wait_for_agreement(const RunEnd& end, const std::function<bool()>& agree) {
 }
 
 Time time_to_agree(const AgreementLimits& limits) {
-  const ConvergenceTimes& seen = limits.seen;
-  // Once the store has failed to converge it stands accused. The runs that then shrink and replay
-  // the failure wait only several times as long as it has ever needed.
-  const Time undeclared = seen.timed_out
-                              ? std::min(kUndeclaredLag, kLongestAgreementPause + 4 * seen.longest)
-                              : kUndeclaredLag;
-  return std::max(
-      limits.lag_max > Time::zero() ? limits.lag_max : std::max(undeclared, limits.patience),
-      limits.catch_up);
-}
-
-Time patience_in_simulation(const Plan& plan) {
-  const std::size_t settle = settle_in(plan.script);
-  const bool is_short =
-      settle < plan.script.size() && plan.script[settle].awaits == ScriptEntry::Await::kLink;
-  return has_older_simulation(plan) || is_short ? Time::zero() : kVirtualPatience;
+  EndingClock clock{
+      .catch_up = limits.catch_up, .lag_max = limits.lag_max, .patience = limits.patience};
+  if (limits.seen.timed_out) clock.lag_of_accused = limits.seen.longest;
+  return ending_limits(clock).agreement;
 }
 
 bool wait_for_agreement(Runtime& runtime, const AgreementLimits& limits,

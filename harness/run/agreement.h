@@ -7,6 +7,7 @@
 
 #include "harness/backend.h"
 #include "harness/run/backend_calls.h"
+#include "harness/run/ending.h"
 #include "harness/run/record/recorder.h"
 #include "harness/workload/plan/plan.h"
 
@@ -50,13 +51,8 @@ struct AgreementLimits {
 /// A long limit is not polled much more often than this.
 inline constexpr int kTriesInALimit = 50;
 
-inline constexpr Time kUndeclaredLag = std::chrono::seconds(5);
-
-/// The declared lag, or else the patience or kUndeclaredLag.
+/// EndingLimits::agreement for these times.
 [[nodiscard]] Time time_to_agree(const AgreementLimits& limits);
-
-/// AgreementLimits::patience in a simulation of `plan`.
-[[nodiscard]] Time patience_in_simulation(const Plan& plan);
 
 /// Asks `agree` after longer and longer pauses, for that time.
 [[nodiscard]] bool wait_for_agreement(Runtime& runtime, const AgreementLimits& limits,

@@ -10,6 +10,7 @@
 #include "checker/judge/fault_overlap.h"
 #include "checker/model/call_errors.h"
 #include "harness/store/simulated.h"
+#include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/arguments.h"
 #include "harness/workload/table/offer.h"
 #include "harness/workload/table/probing_calls.h"
@@ -90,7 +91,51 @@ std::optional<Position> end_of_node_faults(const History& history) {
   return end;
 }
 
+// Gossip may reach each peer by chance, and a backoff grows with the outage. A store may also count
+// ticks, or have timers that its library does not report.
+NetworkLimits network_limits(const EndingClock& clock) {
+  constexpr std::int64_t kCatchUpMs = 70'000;
+  const auto& [nodes, tick, longest, failover, lag_max, outage] = clock.network;
+  const std::int64_t rounds = 20 * nodes;
+  const std::int64_t expected =
+      clock.is_virtual
+          ? std::max({lag_max, std::int64_t{10'000}, 1000 * tick, rounds * failover, 2 * outage,
+                      std::min(rounds * longest, std::max(10 * longest, 20'000 * tick))})
+          : std::max(lag_max, 5 * failover);
+  const Time patience = clock.is_virtual ? clock.patience : Time::zero();
+  return {.first_pause = std::max({std::int64_t{kCallPatienceMs}, failover / 2, tick}),
+          .expected = expected,
+          .catch_up = std::max(expected, kCatchUpMs),
+          .whole = std::max(expected, patience / std::chrono::milliseconds(1))};
+}
+
 }  // namespace
+
+EndingLimits ending_limits(const EndingClock& clock) {
+  const Time recovery = std::max(clock.node_recovery, clock.catch_up);
+  const Time virtual_limit = std::max(kVirtualPatience, recovery);
+  // The runs that shrink and replay a failure to converge wait only several times as long as the
+  // store has ever needed.
+  const Time undeclared =
+      clock.lag_of_accused
+          ? std::min(kUndeclaredLag, kLongestAgreementPause + 4 * *clock.lag_of_accused)
+          : kUndeclaredLag;
+  const Time lag =
+      clock.lag_max > Time::zero() ? clock.lag_max : std::max(undeclared, clock.patience);
+  return {.after_client_faults = clock.is_virtual ? virtual_limit : clock.call_timeout,
+          .after_node_faults = clock.is_virtual ? virtual_limit : recovery,
+          .tries_of_a_loop = clock.call_timeout > Time::zero() ? recovery / clock.call_timeout : 0,
+          .service = clock.is_cluster ? clock.node_recovery : recovery,
+          .agreement = std::max(lag, clock.catch_up),
+          .network = network_limits(clock)};
+}
+
+Time patience_in_simulation(const Plan& plan) {
+  const std::size_t settle = settle_in(plan.script);
+  const bool is_short =
+      settle < plan.script.size() && plan.script[settle].awaits == ScriptEntry::Await::kLink;
+  return has_older_simulation(plan) || is_short ? Time::zero() : kVirtualPatience;
+}
 
 bool acknowledges_write_from(Position from, const History& history) {
   const auto is_write = [from](const ApiCall& call) {
@@ -118,10 +163,9 @@ EndingRule ending_of(const History& history, const EndingClock& clock) {
   const std::optional<Position> healed =
       offer.is_in_folder ? std::nullopt : end_of_node_faults(history);
   ending.follows_node_fault = healed.has_value();
-  ending.limit = clock.is_virtual ? std::max(kVirtualPatience, clock.node_recovery)
-                 : healed         ? clock.node_recovery
-                                  : clock.call_timeout;
-  ending.tries_of_a_loop = clock.node_recovery / clock.call_timeout;
+  const EndingLimits limits = ending_limits(clock);
+  ending.limit = healed ? limits.after_node_faults : limits.after_client_faults;
+  ending.tries_of_a_loop = limits.tries_of_a_loop;
 
   std::vector<ClientId> anywhere(offer.connects ? history.clients.size() : 1);
   std::iota(anywhere.begin(), anywhere.end(), 0);

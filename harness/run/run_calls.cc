@@ -9,7 +9,6 @@
 #include "checker/model/call_errors.h"
 #include "checker/model/model.h"
 #include "harness/run/api_run.h"
-#include "harness/run/ending.h"
 #include "harness/run/interrupted.h"
 #include "harness/run/run_parts.h"
 #include "harness/run/settled_reads.h"
@@ -93,6 +92,14 @@ std::optional<std::string> Runner::Parts::drive_until_settled(const Plan& plan) 
   return std::nullopt;
 }
 
+EndingClock Runner::Parts::ending_clock(const FaultInjector& faults) const {
+  return {.is_virtual = simulation_ != nullptr,
+          .is_cluster = cluster_ != nullptr,
+          .call_timeout = info_.call_timeout,
+          .node_recovery = recovery_limit(),
+          .catch_up = faults.catch_up()};
+}
+
 // A network's driver does this itself, and the steps of an older simulation are a part of its plan.
 void Runner::Parts::require_recovery(const Plan& plan) {
   const History& history = bare_history();
@@ -100,8 +107,7 @@ void Runner::Parts::require_recovery(const Plan& plan) {
   if (faults == nullptr || history.faults.empty() ||
       (simulation_ != nullptr && has_older_simulation(plan)))
     return;
-  const EndingRule ending = ending_of(history, {simulation_ != nullptr, info_.call_timeout,
-                                                std::max(recovery_limit(), faults->catch_up())});
+  const EndingRule ending = ending_of(history, ending_clock(*faults));
   if (ending.excuse) note_gap(excuses_, *ending.excuse);
   if (ending.calls.empty()) return;
   if (!offer_.library.settles) return note_gap(excuses_, Gap::kProgressAfterFaults);
@@ -186,7 +192,7 @@ bool Runner::Parts::record_failed_recovery(const Plan& plan, bool ended_well) {
   if (faults->problem() && !found_it_gone) return false;
   const std::optional<Time> healed = faults->healed_at();
   if (!healed) return false;
-  const Time limit = std::max(recovery_limit(), cluster_ == nullptr ? faults->catch_up() : Time());
+  const Time limit = ending_limits(ending_clock(*faults)).service;
   recovery_ =
       await_recovery(user_backend_, {info_, bare_history(), ended_well, limit,
                                      scheduler_.current().now() - *healed, faults->not_injected()});

@@ -8,6 +8,7 @@
 #include "harness/run/backend_resets.h"
 #include "harness/run/client_driver.h"
 #include "harness/run/driver.h"
+#include "harness/run/ending.h"
 #include "harness/run/network/network_runner.h"
 #include "harness/run/record/checked_backend.h"
 #include "harness/run/record/hold_events.h"
@@ -91,6 +92,7 @@ class Runner::Parts {
   [[nodiscard]] Time recovery_limit() const {
     return recovery_limit_of(options_, times_, cluster_);
   }
+  [[nodiscard]] EndingClock ending_clock(const FaultInjector& faults) const;
   [[nodiscard]] Declaration declaration_of(const Plan& plan) const;
   void prepare_faults(const Plan& plan, const History* recorded);
   void require_recovery(const Plan& plan);

@@ -13,7 +13,6 @@
 #include "checker/judge/model_report.h"
 #include "checker/model/call_errors.h"
 #include "harness/run/awaited_read.h"
-#include "harness/run/ending.h"
 #include "harness/run/inconclusive.h"
 #include "harness/run/network/change_text.h"
 #include "harness/support/text/words.h"
@@ -23,9 +22,6 @@
 
 namespace causalcheck {
 namespace {
-
-constexpr std::int64_t kLongPatienceMs = kVirtualPatience / std::chrono::milliseconds(1);
-constexpr std::int64_t kCatchUpMs = 70'000;
 
 /// Whether it never had an answer, not even an error.
 bool is_silent(const ApiCall& call) {
@@ -106,21 +102,17 @@ void NetworkEnding::begin_outage() {
   absent_ = outage_->to;
 }
 
-// Gossip may reach each peer by chance, and a backoff grows with the outage. A store may also count
-// ticks, or have timers that its library does not report.
-void NetworkEnding::set_limits(std::int64_t outage_ms) {
-  const std::int64_t rounds = std::int64_t{20} * driver_.offer().network->nodes;
-  const std::int64_t tick = driver_.report().shortest_timer;
-  const std::int64_t longest = driver_.report().longest_timer;
-  first_pause_ = std::max({std::int64_t{kCallPatienceMs}, failover_ms_ / 2, tick});
-  if (driver_.offer().network->is_real_time) {
-    limit_ms_ = expected_ms_ = std::max(lag_ms_, 5 * failover_ms_);
-    return;
-  }
-  expected_ms_ =
-      std::max({lag_ms_, std::int64_t{10'000}, 1000 * tick, rounds * failover_ms_, 2 * outage_ms,
-                std::min(rounds * longest, std::max(10 * longest, 20'000 * tick))});
-  limit_ms_ = std::max(expected_ms_, patience_ == ScriptEntry::Await::kLag ? kLongPatienceMs : 0);
+NetworkLimits NetworkEnding::limits_after(std::int64_t outage_ms) const {
+  const EndingClock clock{
+      .is_virtual = !driver_.offer().network->is_real_time,
+      .patience = patience_ == ScriptEntry::Await::kLag ? kVirtualPatience : Time::zero(),
+      .network = {.nodes = driver_.offer().network->nodes,
+                  .shortest_timer = driver_.report().shortest_timer,
+                  .longest_timer = driver_.report().longest_timer,
+                  .failover = failover_ms_,
+                  .lag_max = lag_ms_,
+                  .outage = outage_ms}};
+  return ending_limits(clock).network;
 }
 
 void NetworkEnding::await_write(const ScriptEntry& entry) {
@@ -131,11 +123,12 @@ void NetworkEnding::await_write(const ScriptEntry& entry) {
     return lacks_latest_write(driver_.history(), driver_.contract(), false);
   };
   if (!lacks_write()) return;
-  set_limits(0);
+  limits_ = limits_after(0);
   // One write without an effect is enough to report, and read-your-writes needs no wait for that.
   const bool is_lag = !has_outlasted_lag_ && !driver_.contract().reads_own_writes &&
                       driver_.is_healed() && needs_whole_lag(entry.awaits, driver_.history());
-  for (const std::int64_t began = now(); now() - began < (is_lag ? limit_ms_ : 8 * first_pause_);) {
+  for (const std::int64_t began = now();
+       now() - began < (is_lag ? limits_.whole : 8 * limits_.first_pause);) {
     driver_.retract_from(calls().size() - 1);
     driver_.idle(1 + (now() - began) / 2);
     if (!lacks_write()) return;
@@ -149,8 +142,8 @@ void NetworkEnding::outlast_lag() {
   driver_.change({});
   driver_.mark(ApiVerb::kWait, kCallPatienceMs + failover_ms_);
   if (!driver_.flush()) return;
-  set_limits(driver_.history().faults.empty() ? 0 : now());
-  const double ms = static_cast<double>(limit_ms_) + driver_.contract().skew_ms;
+  limits_ = limits_after(driver_.history().faults.empty() ? 0 : now());
+  const double ms = static_cast<double>(limits_.whole) + driver_.contract().skew_ms;
   calls().back().invocation.arguments =
       Datum::of_list({Datum::of_number(ms), Datum::of_boolean(false)});
   calls().back().outlasted_lag = ms <= kNetworkWaitMsMax;
@@ -165,29 +158,29 @@ void NetworkEnding::repeat_rounds(const Round& round) {
   has_finished_.clear();
   was_served_ = false;
   const std::int64_t starved_before = driver_.report().starved_ms;
-  for (std::int64_t pause = first_pause_; !has_given_up_;) {
+  for (std::int64_t pause = limits_.first_pause; !has_given_up_;) {
     const std::size_t first = calls().size();
     round_began_ = now();
     starved_before_round_ = driver_.report().starved_ms;
     const std::int64_t starved = starved_before_round_ - starved_before;
     const std::int64_t spent = now() - rounds_began_ - starved;
-    bool is_last = spent >= limit_ms_;
+    bool is_last = spent >= limits_.whole;
     // The calls that earlier rounds have given up may be what starves the others.
     if (is_last && std::ranges::count(has_finished_, false) > 0 &&
         !driver_.offer().network->is_real_time) {
-      driver_.idle(kLimitsOfRest * expected_ms_);
+      driver_.idle(kLimitsOfRest * limits_.expected);
     }
     if (round(2 * pause, is_last) || is_last || !driver_.flush()) return;
     driver_.retract_from(first);
     if (driver_.offer().network->is_real_time) {
-      has_given_up_ = starved > 2 * limit_ms_;
-      driver_.idle(std::clamp<std::int64_t>(limit_ms_ - spent, 1, pause));
-      if (pause < limit_ms_ / 3) pause += pause / 2;
-    } else if (spent < expected_ms_) {
+      has_given_up_ = starved > 2 * limits_.whole;
+      driver_.idle(std::clamp<std::int64_t>(limits_.whole - spent, 1, pause));
+      if (pause < limits_.whole / 3) pause += pause / 2;
+    } else if (spent < limits_.expected) {
       driver_.idle(pause);
       pause += pause / 2;
     } else {
-      driver_.idle(std::min(spent, limit_ms_ - spent));
+      driver_.idle(std::min(spent, limits_.whole - spent));
       if (!driver_.flush()) return;
     }
   }
@@ -222,7 +215,7 @@ bool NetworkEnding::have_finished(std::size_t first, bool is_last) {
                               : is_silent(*stuck) ? " does not finish"
                                                   : outcome_text(*stuck);
   const std::string where = is_refused(*stuck) ? "every node" : node_name(stuck->node.value_or(0));
-  const std::string limit = grouped(static_cast<std::uint64_t>(limit_ms_));
+  const std::string limit = grouped(static_cast<std::uint64_t>(limits_.whole));
   const std::string when =
       outage_ && absent_ != 0
           ? fmt::format("after more than {} ms without {}, which the contract tolerates", limit,
@@ -249,7 +242,7 @@ bool NetworkEnding::seem_to_agree(std::size_t first) {
 /// Whether a replica that served reads before the faults has rejected one from `first` on, and may
 /// still be catching up. One that never does is a gap, since it may have left the group.
 bool NetworkEnding::awaits_replica(std::size_t first) {
-  if (now() - rounds_began_ >= std::max(expected_ms_, kCatchUpMs)) return false;
+  if (now() - rounds_began_ >= limits_.catch_up) return false;
   for (std::size_t i = 0; i < reads_.size() && first + i < calls().size(); ++i) {
     const ApiCall& read = calls()[first + i];
     if (reads_[i].awaits != ScriptEntry::Await::kNo && read.invocation.verb == ApiVerb::kGet &&
@@ -378,7 +371,7 @@ std::optional<Report> NetworkEnding::run() && {
   driver_.idle(2);  // what was held arrives
   driver_.mark(ApiVerb::kSettle, kCallPatienceMs + failover_ms_);
   if (!driver_.flush()) return std::nullopt;
-  set_limits(is_older || !driver_.history().faults.empty() ? now() : 0);
+  limits_ = limits_after(is_older || !driver_.history().faults.empty() ? now() : 0);
   if (!reads_.empty()) read_until_agreed();
   if (report_ && report_->verdict == Verdict::kBreaks) return std::move(report_);
   std::vector<Invocation> probes;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "checker/verdict.h"
+#include "harness/run/ending.h"
 #include "harness/run/network/network_driver.h"
 
 namespace causalcheck {
@@ -40,7 +41,7 @@ class NetworkEnding {
  private:
   [[nodiscard]] std::vector<ApiCall>& calls() { return driver_.history().api_calls; }
   [[nodiscard]] std::int64_t now() const { return driver_.report().now.ms; }
-  void set_limits(std::int64_t outage_ms);
+  [[nodiscard]] NetworkLimits limits_after(std::int64_t outage_ms) const;
   template <class Round>
   void repeat_rounds(const Round& round);
   bool was_round_starved();
@@ -64,9 +65,7 @@ class NetworkEnding {
   const std::int64_t failover_ms_;
   CallScript reads_;
   const std::int64_t lag_ms_;
-  std::int64_t first_pause_ = 0;
-  std::int64_t expected_ms_ = 0;  // the time to recover, going by the timers
-  std::int64_t limit_ms_ = 0;
+  NetworkLimits limits_{};
   std::int64_t rounds_began_ = 0;
   std::int64_t round_began_ = 0;
   std::int64_t starved_before_round_ = 0;
