@@ -120,6 +120,12 @@ bool is_sequential(const Plan& plan) {
   return std::ranges::none_of(plan.script, &ScriptEntry::start);
 }
 
+std::string why_no_smaller(ShrinkLimit reached) {
+  const std::string text = "no smaller run failed";
+  if (reached == ShrinkLimit::kTime) return text + " in time (--shrink-time gives it longer)";
+  return reached == ShrinkLimit::kRuns ? text + " within --shrink-runs" : text;
+}
+
 /// The search for a smaller run of one failure.
 class ShrinkSearch {
  public:
@@ -155,9 +161,7 @@ class ShrinkSearch {
     failed_ = as_script(store != nullptr);
     if (failed_ && store != nullptr) failed_->interrupting_cuts = store->interrupting_cuts();
     if (failed_) calls_before_ = std::max(found_.calls, size_of(failed_->plan.script).calls);
-    const auto began = std::chrono::steady_clock::now();
     std::optional<ShrinkResult> shrunk = by_script();
-    const bool is_late = std::chrono::steady_clock::now() - began >= how_.time;
     bool is_shown = false;
     // Candidates without faults have shared the process of a store in a folder. Unless the result
     // fails alike there and in a new one, earlier stores have mattered, and each run gets its own.
@@ -189,11 +193,8 @@ class ShrinkSearch {
     if (shrunk) add_output(*shrunk);
     runner_.reset();
     if (!saved) return saved.error();
-    if (!shrunk && has_fault_sequence(found_.plan)) {
-      return Refusal::because(is_late
-                                  ? "no smaller run failed in time (--shrink-time gives it longer)"
-                                  : "no smaller run failed");
-    }
+    if (!shrunk && has_fault_sequence(found_.plan))
+      return Refusal::because(why_no_smaller(reached_));
     if (!shrunk) return Refusal::because("it did not fail in the same way again");
     return *std::move(shrunk);
   }
@@ -310,7 +311,8 @@ class ShrinkSearch {
     if (offer_in(failed_->history).network.value_or(NetworkOffer{}).is_real_time)
       return shrink_in_real_time(options_, runners, *failed_, symptom(), how_);
     const bool lacks_cause = found_.guarantee == Guarantee::kModel && found_.cause.empty();
-    return shrink_script(runners, *failed_, symptom(), how_, lacks_cause ? &new_cause_ : nullptr);
+    return shrink_script(runners, *failed_, symptom(), how_, lacks_cause ? &new_cause_ : nullptr,
+                         &reached_);
   }
 
   std::optional<ShrinkResult> by_choices() {
@@ -378,6 +380,7 @@ class ShrinkSearch {
   std::optional<FailedScript> failed_{};
   std::uint64_t calls_before_ = 0;
   std::optional<Cause> new_cause_{};
+  ShrinkLimit reached_ = ShrinkLimit::kNone;
   std::optional<std::vector<std::string>> needed_faults_{};
   bool may_have_past_ = false;
   ServedStore served_{};

@@ -101,8 +101,7 @@ class ConcurrentTrials {
         [&runner] {
           return std::optional(TrialRunner{runner.runner(), runner.watch()});
         },
-        plan_, true, symptom_, how_);
-    trials.expect_repeats();
+        plan_, true, Recurrence::kAlways, symptom_, how_);
     trials.attempt(script);
     return trials.result();
   }

@@ -39,11 +39,11 @@ class OneNode(ServerTest):
         said = self.sh(f"causalcheck fuzz {self.table()} {flags}", 1)
         self.assertRegex(said, r"was not shrunk: no smaller run failed in time|shrunk from \d+ calls to [23] ")  # one guess may have begun
 
-    def test_more_time_for_shrinking_is_not_advised_while_some_is_left(self) -> None:
+    def test_shrinking_names_the_limit_that_it_reached(self) -> None:
         # The bug is gone once the failure has been saved.
         table = self.table(start=f"[ -e {self.folder}/out/*/plan.json ] || export VERSION=forgets; {TOY['start']}")
         flags = "--faults crash --seed 1 --vary none --runs 20 --out out --shrink-time 1h --shrink-runs 1 --confirm-time 0"
-        self.assertIn("was not shrunk: no smaller run failed\n", self.sh(f"causalcheck fuzz {table} {flags}", 1))
+        self.assertIn("was not shrunk: no smaller run failed within --shrink-runs\n", self.sh(f"causalcheck fuzz {table} {flags}", 1))
 
     def test_a_run_with_a_wrong_result_and_a_lost_node_is_filed_as_it_is_printed(self) -> None:
         flags = f"--env VERSION=forgets --env TOY=locks-after-a-miss --faults crash --vary none --runs 20 {FIND_ONLY}"

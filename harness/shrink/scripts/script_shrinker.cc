@@ -473,6 +473,13 @@ class ScriptShrinker {
   std::size_t size_without_gain_ = 0;
 };
 
+Recurrence recurrence_of(const Runner& runner, const TableOffer& offer) {
+  if (runner.has_seeded_threads()) return Recurrence::kBySeed;
+  if (!offer.network) return offer.connects ? Recurrence::kByLag : Recurrence::kByRaces;
+  const bool repeats = !offer.network->is_real_time && offer.network->unrepeatable.empty();
+  return repeats ? Recurrence::kAlways : Recurrence::kByRaces;
+}
+
 }  // namespace
 
 FailedScript failed_script(Plan plan, History history, Report report, bool in_folder) {
@@ -489,7 +496,7 @@ FailedScript failed_script(Plan plan, History history, Report report, bool in_fo
 
 std::optional<ShrinkResult> shrink_script(const RunnerSource& runners, const FailedScript& failed,
                                           const Symptom& symptom, const ShrinkOptions& options,
-                                          std::optional<Cause>* cause) {
+                                          std::optional<Cause>* cause, ShrinkLimit* reached) {
   const std::optional<TrialRunner> first = runners();
   if (!first) return std::nullopt;
   const bool on_threads = first->runner.declared().execution == Execution::kThreads;
@@ -502,23 +509,19 @@ std::optional<ShrinkResult> shrink_script(const RunnerSource& runners, const Fai
       fired = fired | faults_of({window.kind});
     plan.faults = names_of(fired & faults_of(plan.faults));
   }
-  ScriptTrials trials(runners, plan, on_threads, symptom, options);
+  TableOffer offer = offer_in(failed.history);
+  offer.library.takes_bursts = offer_of(first->api).can_burst();
+  ScriptTrials trials(runners, plan, on_threads, recurrence_of(first->runner, offer), symptom,
+                      options);
   CallScript script = with_all_spans(plan.script);
   symptom.mark(failed.history, failed.report, script);
   trials.begin_with(std::move(script));
-  if (first->runner.has_seeded_threads()) trials.expect_seeded_threads();
-  TableOffer offer = offer_in(failed.history);
-  offer.library.takes_bursts = offer_of(first->api).can_burst();
-  if (offer.network && !offer.network->is_real_time && offer.network->unrepeatable.empty()) {
-    trials.expect_repeats();
-  } else if (offer.connects && !offer.network) {
-    trials.expect_lag();
-  }
   const std::optional<Violation>& wrong = failed.report[Guarantee::kModel].violation;
   if (cause != nullptr && wrong) *cause = trials.name_cause(failed.plan, failed.history, *wrong);
   const bool is_finished = shrink_with_short_endings(trials, [&] {
     return ScriptShrinker(trials, lagging, on_threads, offer).run(failed, symptom);
   });
+  if (reached != nullptr) *reached = trials.limit_reached();
   std::optional<ShrinkResult> result = trials.result();
   if (!result) return result;
   result->events_before = failed.report.counts.publishes + failed.report.counts.observes;

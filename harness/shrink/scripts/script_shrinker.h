@@ -28,10 +28,12 @@ struct FailedScript {
 /// race more frequent. Calls are never repeated, so the result is never larger than `failed`.
 ///
 /// If `cause` is given and `failed` has a wrong result, the first pass stores its cause there.
+/// `reached` gets the limit at which shrinking ended.
 [[nodiscard]] std::optional<ShrinkResult> shrink_script(const RunnerSource& runners,
                                                         const FailedScript& failed,
                                                         const Symptom& symptom,
                                                         const ShrinkOptions& options,
-                                                        std::optional<Cause>* cause = nullptr);
+                                                        std::optional<Cause>* cause = nullptr,
+                                                        ShrinkLimit* reached = nullptr);
 
 }  // namespace causalcheck

@@ -74,9 +74,11 @@ std::size_t candidate_key(Plan& plan) {
 }  // namespace
 
 ScriptTrials::ScriptTrials(RunnerSource runners, const Plan& failing, bool on_threads,
-                           const Symptom& symptom, const ShrinkOptions& options)
+                           Recurrence recurrence, const Symptom& symptom,
+                           const ShrinkOptions& options)
     : runners_(std::move(runners)),
       on_threads_(on_threads),
+      recurrence_(recurrence),
       symptom_(symptom),
       options_(options),
       calls_before_(size_of(failing.script).calls),
@@ -113,12 +115,12 @@ Plan ScriptTrials::plan_of(Plan base, CallScript calls) const {
 }
 
 std::uint32_t ScriptTrials::rounds_for(const Plan& plan) const {
-  if (repeats_) return 1;
+  if (repeats()) return 1;
   const CallScript& script = plan.script;
   const bool races = has_overlaps(script);
   // Three times the expected number misses once in twenty.
   const auto by_rate = static_cast<std::uint32_t>(fails_ == 0 ? 1 : std::ceil(3 * tries_ / fails_));
-  if (is_seeded_) {
+  if (is_seeded()) {
     // A guess that would save most of the script is worth more tries, and each of them is quick.
     const bool is_leap = script.size() <= kReadableScript && script_.size() > 2 * script.size();
     const std::uint32_t least = is_leap ? kRaceRoundsLeast : fails_ == tries_ && !races ? 1 : 2;
@@ -132,7 +134,7 @@ std::uint32_t ScriptTrials::rounds_for(const Plan& plan) const {
                       is_lucky || !has_overlaps(script_) ? kSchedulesMax : kSchedulesLeast);
   }
   if (calls_in_bursts(script) > 0) return std::clamp(by_rate, kBurstRoundsLeast, kBurstRoundsMax);
-  if (!races && !may_lag_)
+  if (!races && recurrence_ != Recurrence::kByLag)
     return is_steady() || has_overlaps(script_) ? 1 : std::min(by_rate, kRaceRoundsMax);
   const auto by_size = static_cast<std::uint32_t>(kCallsForARace / script.size());
   const bool is_frequent = has_failed() && script_.size() < 2 * script.size();
@@ -142,12 +144,17 @@ std::uint32_t ScriptTrials::rounds_for(const Plan& plan) const {
 }
 
 bool ScriptTrials::must_stop() const {
-  return has_no_runner_ || (runs_ - runs_of_cause_ >= options_.runs_max && !is_confirming_) ||
+  return has_no_runner_ || (are_runs_used() && !is_confirming_) ||
          (options_.stop != nullptr && options_.stop->load()) ||
          (best_ && is_small_enough_ && is_small_enough_(best_->history.history));
 }
 
 bool ScriptTrials::is_spent() const { return must_stop() || budget_.is_spent(); }
+
+ShrinkLimit ScriptTrials::limit_reached() const {
+  if (budget_.is_spent()) return ShrinkLimit::kTime;
+  return are_runs_used() ? ShrinkLimit::kRuns : ShrinkLimit::kNone;
+}
 
 std::optional<ScriptTrials::Trial> ScriptTrials::run_once(const Plan& plan, Guide* guide) {
   if (must_stop()) return std::nullopt;
@@ -213,7 +220,7 @@ Plan ScriptTrials::with_next_seed(const Plan& plan) {
 
 bool ScriptTrials::fails(const Plan& given, Guide* guide) {
   const std::optional<Plan> seeded =
-      is_seeded_ ? std::optional(with_next_seed(given)) : std::nullopt;
+      is_seeded() ? std::optional(with_next_seed(given)) : std::nullopt;
   const Plan& plan = seeded ? *seeded : given;
   const std::optional<Trial> trial = run_once(plan, guide);
   if (!trial) return false;
@@ -224,14 +231,14 @@ bool ScriptTrials::fails(const Plan& given, Guide* guide) {
     return false;
   last_.plan = runner.explicit_plan(plan);
   // A header has the plan as JSON, so only the result gets one.
-  last_.history = is_of_api(plan.script) && !is_seeded_ ? HistoryFile{.history = runner.history()}
-                                                        : runner.history_file(plan);
+  last_.history = is_of_api(plan.script) && !is_seeded() ? HistoryFile{.history = runner.history()}
+                                                         : runner.history_file(plan);
   last_.report = run.report;
   return true;
 }
 
 std::optional<Replays> ScriptTrials::try_on_threads(const Plan& plan, std::uint32_t rounds) {
-  if (repeats_) return fails(plan) ? std::optional(Replays{1, 1}) : std::nullopt;
+  if (repeats()) return fails(plan) ? std::optional(Replays{1, 1}) : std::nullopt;
   const Clock::time_point began = Clock::now();
   // Nothing can be shrunk unless the whole run fails again, so a long one gets its rounds too.
   const bool is_whole = !best_ && size_of(plan.script).calls == calls_before_;
@@ -239,7 +246,7 @@ std::optional<Replays> ScriptTrials::try_on_threads(const Plan& plan, std::uint3
   const bool is_certain =
       best_ && fails_ == tries_ && rounds == 1 && plan.script.size() > kLongList;
   Replays replays;
-  while (replays.fails < (is_certain || is_seeded_ ? 1 : 2)) {
+  while (replays.fails < (is_certain || is_seeded() ? 1 : 2)) {
     // What has failed once is worth three times the effort.
     const std::uint32_t effort = replays.fails == 0 ? 1 : 3;
     const double share = is_whole ? kShareOfTheWhole : kShareOfOneCandidate;
@@ -329,7 +336,7 @@ bool ScriptTrials::attempt_anyway(const CallScript& script) {
 }
 
 bool ScriptTrials::confirm(const Plan& plan) {
-  const std::uint32_t rounds = on_threads_ && !repeats_ ? kRaceRoundsLeast : 1;
+  const std::uint32_t rounds = on_threads_ && !repeats() ? kRaceRoundsLeast : 1;
   std::uint32_t tries = 1;
   is_confirming_ = true;
   while (tries <= rounds && !fails(plan)) ++tries;
@@ -374,7 +381,7 @@ void ScriptTrials::accept(const Plan& base, CallScript script, Replays replays) 
   script_ = std::move(accepted);
   if (&base != &base_) base_ = base;
   best_ = std::move(last_);
-  if (!on_threads_ || is_seeded_) replays = {1, 1};
+  if (!on_threads_ || is_seeded()) replays = {1, 1};
   best_->fails = replays.fails;
   best_->tries = replays.tries;
   budget_.note_size(script_.size());
@@ -384,7 +391,7 @@ void ScriptTrials::accept(const Plan& base, CallScript script, Replays replays) 
 }
 
 void ScriptTrials::measure() {
-  if (!best_ || !on_threads_ || is_seeded_) return;
+  if (!best_ || !on_threads_ || is_seeded()) return;
   const Clock::time_point until = Clock::now() + kTimeToMeasure;
   const bool races = has_overlaps(script_) || calls_in_bursts(script_) > 0;
   while (best_->fails < (races ? 2 : 1) * kFailuresToMeasure && best_->tries < kRunsToMeasure &&

@@ -32,6 +32,17 @@ struct TrialRunner {
 /// run can be made any more.
 using RunnerSource = std::function<std::optional<TrialRunner>()>;
 
+/// What decides whether a plan on threads fails again.
+enum class Recurrence : std::uint8_t {
+  kByRaces,  // among the calls that overlap
+  kByLag,    // replicas lag by chance, so that even calls in sequence need the rounds of a race
+  kBySeed,   // as Runner::has_seeded_threads
+  kAlways,   // each plan always does the same, so that one run decides
+};
+
+/// The limit of ShrinkOptions that has been reached.
+enum class ShrinkLimit : std::uint8_t { kNone, kTime, kRuns };
+
 /// Runs the candidates of one shrinking within its budget, and keeps the best so far.
 ///
 /// On threads a candidate is accepted once it has failed twice. How many runs it gets for that
@@ -41,8 +52,8 @@ using RunnerSource = std::function<std::optional<TrialRunner>()>;
 class ScriptTrials {
  public:
   /// `failing` has a script. `symptom` and `options` outlive this object.
-  ScriptTrials(RunnerSource runners, const Plan& failing, bool on_threads, const Symptom& symptom,
-               const ShrinkOptions& options);
+  ScriptTrials(RunnerSource runners, const Plan& failing, bool on_threads, Recurrence recurrence,
+               const Symptom& symptom, const ShrinkOptions& options);
 
   /// True if `script` is accepted. `least_rounds` are for a failure that may be rarer.
   bool attempt(CallScript script, std::uint32_t least_rounds = 1) {
@@ -73,8 +84,9 @@ class ScriptTrials {
   void begin_with(CallScript script) { script_ = std::move(script); }
   [[nodiscard]] const Plan& base() const { return base_; }
   [[nodiscard]] bool has_failed() const { return best_.has_value(); }
-  [[nodiscard]] bool is_steady() const { return is_seeded_ || fails_ >= kSteadyShare * tries_; }
+  [[nodiscard]] bool is_steady() const { return is_seeded() || fails_ >= kSteadyShare * tries_; }
   [[nodiscard]] bool is_spent() const;
+  [[nodiscard]] ShrinkLimit limit_reached() const;
   [[nodiscard]] const ShrinkBudget& budget() const { return budget_; }
   /// Whether less than `share` of the time is used. That is for races, whose delays take real time.
   [[nodiscard]] bool is_before(double share) const { return budget_.time_used() < share; }
@@ -84,12 +96,6 @@ class ScriptTrials {
   [[nodiscard]] std::vector<Plan> take_steps();
   /// None if no candidate failed.
   [[nodiscard]] std::optional<ShrinkResult> result() const;
-  /// Replicas lag by chance, so that even calls in sequence need the rounds of a race.
-  void expect_lag() { may_lag_ = true; }
-  /// The runs are on threads, but each plan always does the same, so that one run decides.
-  void expect_repeats() { repeats_ = true; }
-  /// As Runner::has_seeded_threads.
-  void expect_seeded_threads() { is_seeded_ = true; }
   /// No more runs are made once `is_small_enough` accepts the best one. It may be null.
   void stop_at(std::function<bool(const History&)> is_small_enough) {
     is_small_enough_ = std::move(is_small_enough);
@@ -101,6 +107,9 @@ class ScriptTrials {
 
   [[nodiscard]] Plan plan_of(Plan base, CallScript calls) const;
   [[nodiscard]] std::uint32_t rounds_for(const Plan& plan) const;
+  [[nodiscard]] bool is_seeded() const { return recurrence_ == Recurrence::kBySeed; }
+  [[nodiscard]] bool repeats() const { return recurrence_ == Recurrence::kAlways; }
+  [[nodiscard]] bool are_runs_used() const { return runs_ - runs_of_cause_ >= options_.runs_max; }
   [[nodiscard]] bool must_stop() const;
   struct Trial {
     TrialRunner on;
@@ -118,6 +127,7 @@ class ScriptTrials {
 
   const RunnerSource runners_;
   const bool on_threads_;
+  const Recurrence recurrence_;
   const Symptom& symptom_;
   const ShrinkOptions& options_;
   ShrinkBudget budget_{options_};
@@ -137,9 +147,6 @@ class ScriptTrials {
   std::uint64_t runs_ = 0;
   std::uint64_t runs_of_cause_ = 0;  // of those; they do not count against ShrinkOptions::runs_max
   std::function<bool(const History&)> is_small_enough_{};
-  bool may_lag_ = false;
-  bool repeats_ = false;
-  bool is_seeded_ = false;
   std::map<std::size_t, std::uint64_t> seeds_tried_{};  // by a hash of the plan
   bool has_no_runner_ = false;
   bool is_confirming_ = false;
