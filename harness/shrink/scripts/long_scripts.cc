@@ -154,11 +154,13 @@ CallScript as_fill_and_overwrites(const CallScript& script, double factor) {
 
 /// Keeps as few as possible of the puts that write the key of the put before them.
 void bisect_overwrites(const CallScript& best, const TryScript& attempt) {
+  const auto have_one_key = [](const ScriptEntry& one, const ScriptEntry& next) {
+    return is_put(one) && is_put(next) && key_in(one) == key_in(next);
+  };
+  if (std::ranges::adjacent_find(best, have_one_key) == best.end()) return;
   const CallScript whole = as_they_stand(best);
   const auto repeats = [&](const ScriptEntry& entry) {
-    if (&entry == &whole.front() || !is_put(entry)) return false;
-    const ScriptEntry& before = *std::prev(&entry);
-    return is_put(before) && key_in(before) == key_in(entry);
+    return &entry != &whole.front() && have_one_key(*std::prev(&entry), entry);
   };
   bisect(static_cast<std::size_t>(std::ranges::count_if(whole, repeats)), true,
          [&](std::size_t count) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <utility>
 #include <vector>
 
 #include "harness/shrink/scripts/drop_elements.h"
@@ -22,11 +23,9 @@ CallScript without_keeping_time(const CallScript& script, std::size_t first, std
   const auto is_only_a_limit = [](const ScriptEntry& entry) {
     return entry.timing.trigger == NetworkTiming::Trigger::kOwnCall;
   };
-  std::uint64_t ms = 0;
-  std::uint32_t events_max = 0;
+  NetworkTiming waited;
   for (std::size_t i = first; i <= first + count && i < script.size(); ++i) {
-    ms += is_only_a_limit(script[i]) ? 0 : script[i].timing.after_ms;
-    events_max = std::max(events_max, script[i].timing.events_max);
+    if (!is_only_a_limit(script[i])) add_wait(script[i].timing, waited);
   }
   CallScript rest = without(script, first, count);
   if (first >= rest.size()) return rest;
@@ -34,12 +33,10 @@ CallScript without_keeping_time(const CallScript& script, std::size_t first, std
     rest[first].points.insert(rest[first].points.begin(), script[i].points.begin(),
                               script[i].points.end());
   }
-  if (ms == 0) return rest;
-  if (is_only_a_limit(rest[first]) || events_max != 0)
-    rest[first].timing.trigger = NetworkTiming::Trigger::kNone;
-  rest[first].timing.events_max = events_max;
-  rest[first].timing.after_ms =
-      static_cast<std::uint32_t>(std::min<std::uint64_t>(ms, kNetworkWaitMsMax));
+  if (waited.after_ms == 0) return rest;
+  if (is_only_a_limit(rest[first])) rest[first].timing.trigger = NetworkTiming::Trigger::kNone;
+  rest[first].timing.after_ms = 0;  // `waited` includes it
+  add_wait(waited, rest[first].timing);
   return rest;
 }
 
@@ -131,7 +128,7 @@ void reduce_network_script(ScriptTrials& trials, std::uint32_t nodes) {
         },
         true);
     if (is_worth_another_pass(before, trials.script())) continue;
-    drop_periods(trials.script(), [&](const CallScript& one) { return trials.attempt(one); });
+    drop_periods(trials.script(), [&](CallScript one) { return trials.attempt(std::move(one)); });
     if (before != trials.script() || size() > kLongList) continue;
     if (size() <= kEntriesTriedInPairs) {
       drop_a_pair(size, [&](std::size_t first, std::size_t second) {

@@ -53,17 +53,20 @@ CallScript as_they_stand(CallScript script) {
   return with_all_spans(std::move(script));
 }
 
+void add_wait(const NetworkTiming& dropped, NetworkTiming& next) {
+  next.after_ms = std::min(next.after_ms + dropped.after_ms, kNetworkWaitMsMax);
+  if (dropped.events_max != 0) next.trigger = NetworkTiming::Trigger::kNone;
+  next.events_max = std::max(next.events_max, dropped.events_max);
+}
+
 CallScript without_faults(CallScript script, FaultKind kind) {
   NetworkTiming waited;
   std::vector<ArmedPoint> armed;
   for (ScriptEntry& entry : script) {
     entry.points.insert(entry.points.begin(), armed.begin(), armed.end());
     armed = entry.change.fault == kind ? entry.points : std::vector<ArmedPoint>();
-    NetworkTiming& timing = entry.timing;
-    timing.after_ms = std::min(timing.after_ms + waited.after_ms, kNetworkWaitMsMax);
-    if (waited.events_max != 0) timing.trigger = NetworkTiming::Trigger::kNone;
-    timing.events_max = std::max(timing.events_max, waited.events_max);
-    waited = entry.change.fault == kind ? timing : NetworkTiming{};
+    add_wait(waited, entry.timing);
+    waited = entry.change.fault == kind ? entry.timing : NetworkTiming{};
     if (std::erase_if(entry.faults, [kind](const ScriptFault& one) { return one.kind == kind; }) >
         0)
       entry.draws.clear();

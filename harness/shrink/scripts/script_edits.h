@@ -28,6 +28,9 @@ using TryScript = std::function<bool(CallScript)>;
 /// The same in the order in which they are listed.
 [[nodiscard]] CallScript as_they_stand(CallScript script);
 
+/// Makes the entry with the timing `next` also wait for as long as one with `dropped` did.
+void add_wait(const NetworkTiming& dropped, NetworkTiming& next);
+
 /// The same calls at the same times, without the faults of `kind`.
 [[nodiscard]] CallScript without_faults(CallScript script, FaultKind kind);
 
