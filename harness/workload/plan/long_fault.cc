@@ -18,7 +18,9 @@ using LongTarget = LongFault::Target;
 // Half of the faults or more take the leader away.
 std::vector<LongTarget> targets_for(FaultKind kind, const LongFaultOptions& options) {
   using enum LongFault::Target;
-  if (kind == FaultKind::kUpgrade || options.nodes == 1) return {kAll};
+  std::vector<LongTarget> all =
+      long_fault_targets(kind, options.cuts_links, options.stops_all, options.nodes);
+  if (all.size() == 1) return all;
   if (kind == FaultKind::kPartition && options.cuts_links) {
     return {kLeader, kLeader, kLeader, kLeader, kOneWay, kOneWay, kMinority, kBridge};
   }
@@ -102,7 +104,7 @@ class SequenceMaker {
     const LongTarget killed = target_of(FaultKind::kCrash, draws_.one_in(2) ? 1 : draws_.below(3));
     const std::uint32_t pick =
         add(FaultKind::kSlowDisk, draws_.one_in(2) ? LongTarget::kAll : killed).pick;
-    if (kills.empty()) return;
+    if (kills.empty() || !can_be_overlapped(faults_.back())) return;
     faults_.back().recovery_ms = 0;
     LongFault& kill = add(kills.nth(draws_.below(kills.size())), killed);
     kill.pick = pick;
@@ -150,7 +152,7 @@ class SequenceMaker {
     const FaultSet kills = kinds_ & kKills;
     if (kills.empty() || !draws_.one_in(2)) return;
     const FaultKind kill = kills.nth(draws_.below(kills.size()));
-    if (kind == FaultKind::kPartition) {
+    if (can_be_overlapped(faults_.back())) {
       const LongTarget target = draws_.one_in(2) ? LongTarget::kLeader : LongTarget::kFollower;
       LongFault& inner = add(kill, target);
       inner.length_ms = options_.failover_ms / 2;
@@ -270,6 +272,11 @@ bool has_long_fault(const Plan& plan) {
 
 bool has_fault_sequence(const Plan& plan) {
   return plan.long_fault && plan.long_fault->in_sequence;
+}
+
+bool can_be_overlapped(const LongFault& fault) {
+  return fault.kind == to_string(FaultKind::kPartition) ||
+         fault.kind == to_string(FaultKind::kSlowDisk);
 }
 
 Attempt<void> validate(const LongFault& fault) {

@@ -37,6 +37,9 @@ void draw_long_faults(const PlanOptions& options, Plan& plan);
 [[nodiscard]] bool has_long_fault(const Plan& plan);
 [[nodiscard]] bool has_fault_sequence(const Plan& plan);
 
+/// Whether the next fault may begin while `fault` is in effect.
+[[nodiscard]] bool can_be_overlapped(const LongFault& fault);
+
 /// Errors: a kind that no node can undergo, a target that does not fit it, a time out of range.
 [[nodiscard]] Attempt<void> validate(const LongFault& fault);
 

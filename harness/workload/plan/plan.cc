@@ -308,15 +308,14 @@ Attempt<void> validate_long_faults(const Plan& plan) {
   if (!plan.later_faults.empty() && !plan.long_fault) {
     return Refusal::because(R"("later_faults" need a "long_fault" before them)");
   }
-  bool can_be_overlapped = false;
+  bool may_overlap = false;
   for (const LongFault& fault : long_faults_of(plan)) {
     if (const auto ok = validate(fault); !ok) return ok;
-    if (fault.overlaps && !can_be_overlapped) {
+    if (fault.overlaps && !may_overlap) {
       return Refusal::because(
           "a long fault that overlaps has to follow a partition or a slow disk");
     }
-    can_be_overlapped = fault.kind == to_string(FaultKind::kPartition) ||
-                        fault.kind == to_string(FaultKind::kSlowDisk);
+    may_overlap = can_be_overlapped(fault);
   }
   return refuse_outside("the number of later_faults", plan.later_faults.size(), 0, kLongFaultsMax);
 }
