@@ -24,7 +24,7 @@ class VirtualNetwork final : public ClusterNetwork {
 
   [[nodiscard]] std::string why_no_cuts() const override { return {}; }
   [[nodiscard]] std::string ip(std::size_t node) const override {
-    return "10.77." + std::to_string(host_of(node)) + ".2";
+    return ::inet_ntoa({htonl(virtual_time::address_of_host(host_of(node)))});
   }
   [[nodiscard]] std::vector<std::string> shell(std::optional<std::size_t> node,
                                                const std::string& line) const override {

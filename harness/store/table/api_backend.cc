@@ -95,7 +95,8 @@ class ApiBackend : public Backend, public OffersApi, public PrefixesKeys, public
 
   [[nodiscard]] BackendDeclaration declare() const override {
     BackendDeclaration declared = declared_;
-    if (offer_["revisions"].is_true()) declared.promises.slots = Slots::kSparse;
+    // Until the offer is known, asking for it would open a store.
+    if (!offer_.is_null() && offer_of(this).has_revisions) declared.promises.slots = Slots::kSparse;
     return declared;
   }
   [[nodiscard]] const Datum& api_offer() const override {

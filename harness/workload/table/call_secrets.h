@@ -18,6 +18,8 @@ class CallSecrets {
   [[nodiscard]] Datum take_offer(const Datum& offer);
   /// `call` with the secrets that `take_offer` took out of its arguments.
   [[nodiscard]] Invocation revealed(Invocation call) const;
+  /// False if `revealed` returns every call as it is.
+  [[nodiscard]] bool may_reveal() const { return !operations_.names_and_values().empty(); }
   /// A password such as "null" may occur in drawn arguments by chance. Results then keep it, or
   /// they would differ from what was written.
   void note_arguments(const Invocation& call);

@@ -299,7 +299,7 @@ Result<std::size_t> StoreGuard::make_calls(std::span<ApiCall> calls, const SendC
   for (const ApiCall& call : calls) secrets_.note_arguments(call.invocation);
   // An owned store mostly gets the calls as they are. Otherwise their recorded forms wait here.
   std::vector<Invocation> recorded;
-  if (!prefix_.empty() || !access_.offer.operations.names_and_values().empty()) {
+  if (!prefix_.empty() || secrets_.may_reveal()) {
     for (ApiCall& call : calls)
       recorded.push_back(std::exchange(call.invocation, as_sent(call.invocation)));
   }
