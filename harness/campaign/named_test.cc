@@ -116,8 +116,8 @@ std::string finding_message(const NamedTest& test, const CampaignOptions& campai
   if (found.has_hung) text = with_test_options(campaign.language, text);
   text += note_lines(found.notes);
   if (found.shrunk_comes_first())
-    text += "  shrunk from " + shrunk_sizes(found) +
-            (found.shrink_finished ? "\n" : "; smaller may be possible\n");
+    text +=
+        "  " + shrunk_sizes(found) + (found.shrink_finished ? "\n" : "; smaller may be possible\n");
   if (found.runs_before > 0) {
     text += fmt::format("  it fails only after {} in the same process\n",
                         counted(found.runs_before, "other run"));

@@ -55,6 +55,19 @@ TEST(CampaignText, ShowsAShrunkRunThatFailsReliably) {
               HasSubstr("from 120 events to 6; it failed again in 9 of 10 replays.\n"));
 }
 
+TEST(CampaignText, DoesNotSayShrunkOfARunThatKeptItsSize) {
+  CampaignResult result = shrunk_on_threads(9);
+  FoundViolation& found = result.found[0];
+  found.shrunk_events = found.events;
+  EXPECT_THAT(campaign_to_text({}, result), HasSubstr("kind, still 120 events after shrinking\n"));
+  found.calls = found.shrunk_calls = 2;
+  found.shrunk_faults = 1;
+  EXPECT_THAT(campaign_to_text({}, result),
+              HasSubstr("kind, still 2 calls and 1 fault after shrinking\n"));
+  EXPECT_THAT(broken_text({}, result, Guarantee::kCausal).explanation,
+              HasSubstr("seed 7, still 2 calls and 1 fault after shrinking; it failed again"));
+}
+
 TEST(CampaignText, SpellsOutTheProgramOfAFailure) {
   CampaignResult result = shrunk_on_threads(9);
   result.found[0].plan.program = parse_program("wd,-,rc").value();

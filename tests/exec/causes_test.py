@@ -139,7 +139,7 @@ class WrongResults(CausesTest):
         self.sh(f"causalcheck {fuzz} --known known")
         said = self.sh(f"causalcheck {fuzz} --known known", 1, BUGS="key value")
         self.assertIn('put("a", "a:b")', said)
-        self.assertNotIn("shrunk from 2 calls", said)
+        self.assertNotRegex(said, "(shrunk from|still) 2 calls")
 
     def test_an_exception_has_one_report_for_its_statement(self) -> None:
         self.write("store.py", THROWS_IN_PYTHON)

@@ -146,7 +146,7 @@ class Page {
 
   static std::string events_of(const FoundViolation& found) {
     if (found.shrunk_explanation.empty()) return "not shrunk";
-    if (found.shrunk_calls > 0) return "shrunk from " + shrunk_sizes(found);
+    if (found.shrunk_calls > 0) return shrunk_sizes(found);
     return fmt::format("{}, shrunk from {}", found.shrunk_events, found.events);
   }
 

@@ -304,8 +304,7 @@ std::string guarantee_lines(const CampaignResult& result) {
 /// "shrunk from 120 events to 6"
 std::string shrinking_text(const FoundViolation& found) {
   if (found.events == 0 && found.shrunk_calls == 0) return "and it needs no call";
-  return fmt::format("shrunk from {}{}", shrunk_sizes(found),
-                     found.shrink_finished ? "" : "; smaller may be possible");
+  return shrunk_sizes(found) + (found.shrink_finished ? "" : "; smaller may be possible");
 }
 
 /// "A: write, delete; B: read"

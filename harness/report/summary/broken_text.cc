@@ -38,12 +38,12 @@ BrokenGuarantee broken_text(const CampaignOptions& options, const CampaignResult
     if (same != found->shrunk_broken.end()) {
       said = *same;
       said.guarantee = id;
-      more = fmt::format("This is the run of seed {} shrunk from {}{}{}.\n", seed,
-                         shrunk_sizes(*found), found->shrunk_replays.doubt().empty() ? "" : "; it ",
+      more = fmt::format("This is the run of seed {}, {}{}{}.\n", seed, shrunk_sizes(*found),
+                         found->shrunk_replays.doubt().empty() ? "" : "; it ",
                          found->shrunk_replays.doubt());
     }
   } else if (found != result.found.end() && !found->shrunk_explanation.empty()) {
-    more = fmt::format("It was shrunk from {}, but that run {}.\n", shrunk_sizes(*found),
+    more = fmt::format("It was {}, but that run {}.\n", shrunk_sizes(*found),
                        found->shrunk_replays.doubt());
   }
   std::string& text = said.explanation;

@@ -301,13 +301,15 @@ std::string shrinking_text(const ShrinkProgress& progress) {
 }
 
 std::string shrunk_sizes(const FoundViolation& found) {
-  if (found.shrunk_calls == 0) {
-    return fmt::format("{} to {}", counted(found.events, "event"), grouped(found.shrunk_events));
-  }
-  return fmt::format(
-      "{} to {}{}{}", counted(found.calls, "call"), grouped(found.shrunk_calls),
-      found.shrunk_calls > found.calls ? " (bulk writes became single calls)" : "",
-      found.shrunk_faults == 0 ? "" : " and " + counted(found.shrunk_faults, "fault"));
+  const bool has_script = found.shrunk_calls > 0;
+  const std::uint64_t from = has_script ? found.calls : found.events;
+  const std::uint64_t to = has_script ? found.shrunk_calls : found.shrunk_events;
+  const std::string size = counted(from, has_script ? "call" : "event");
+  const std::string faults =
+      has_script && found.shrunk_faults > 0 ? " and " + counted(found.shrunk_faults, "fault") : "";
+  if (from == to) return fmt::format("still {}{} after shrinking", size, faults);
+  return fmt::format("shrunk from {} to {}{}{}", size, grouped(to),
+                     has_script && to > from ? " (bulk writes became single calls)" : "", faults);
 }
 
 }  // namespace causalcheck

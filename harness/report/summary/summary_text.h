@@ -46,7 +46,8 @@ struct Untested {
 /// The flags that set `limits`, each with a space before it.
 [[nodiscard]] std::string limit_flags(const RunLimits& limits);
 
-/// "136 calls to 3 and 1 fault" for a script, otherwise "120 events to 6".
+/// "shrunk from 136 calls to 3 and 1 fault", or "still 2 calls after shrinking". Without a script
+/// it counts events.
 [[nodiscard]] std::string shrunk_sizes(const FoundViolation& found);
 
 /// How often a store in a folder was killed, and how many images of its folder were opened.

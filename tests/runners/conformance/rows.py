@@ -76,7 +76,7 @@ OPTIONS = [
     Row("paths", "breaks", LOST, {"out": "elsewhere", "corpus": "kept"}, files={"elsewhere/**/plan.json": "put", "kept/**/*.json": "put"}),
     # The driver then accepts the failure. A simulation would be `unknown`, because the failure ends its runs before any race.
     Row("known", "breaks", planted("error"), {"known": "known.txt"}, modes=MEMORY + FOLDER),
-    Row("no-shrinking", "breaks", LOST, {"shrink_time": "0ms"}, omits=("shrunk from",)),
+    Row("no-shrinking", "breaks", LOST, {"shrink_time": "0ms"}, omits=("shrunk from", "after shrinking")),
     Row("every-interleaving", "holds", options={"every_interleaving": True, "seed": None, "runs": None, "clients": 2, "time": "600000ms",
                                                 "flags": None}, modes=SIMULATION, says=("interleaving",)),
     # This store cannot show what these do, only that they exist and do no harm.
