@@ -127,7 +127,16 @@ class Faults(ClusterTest):
 
     def test_a_server_that_does_not_sync_in_shared_memory_is_not_accused(self) -> None:
         toy = self.toy(nodes=1, start="test $(stat -c %d {data}) != $(stat -c %d /dev/shm) || export TOY=no-fsync; " + TOY["start"])
-        self.sh(f"causalcheck fuzz {toy} --faults power-loss --seed 1 {QUICK} --runs 2", TMPDIR="/dev/shm")
+        said = self.sh(f"causalcheck fuzz {toy} --faults power-loss --seed 1 {QUICK} --runs 2", TMPDIR="/dev/shm")
+        self.assertNotIn("device of /dev/shm", said)
+
+    def test_data_that_have_to_stay_in_shared_memory_are_a_limit(self) -> None:
+        self.needs_namespaces()
+        # These mounts are private to the command, and its working directory stays writable.
+        self.write("inside", "for place in /tmp /var/tmp; do mount -o bind,ro $place $place; done\n"
+                   f"causalcheck fuzz {self.toy(nodes=1)} --faults power-loss --seed 1 {QUICK} --runs 1")
+        said = self.sh("unshare -Urm sh -e inside", TMPDIR="/dev/shm")
+        self.assertRegex(said, "limit .*the data are on the device of /dev/shm")
 
     def test_etcd_holds_through_failovers(self) -> None:
         self.needs_namespaces()

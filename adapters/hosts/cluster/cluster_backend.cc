@@ -144,6 +144,11 @@ void ClusterBackend::take_declaration() {
           facts_.traits.kinds |
           FaultSet{FaultKind::kPowerLoss, FaultKind::kIoError, FaultKind::kSlowDisk};
   }
+  if (facts_.traits.kinds.contains(FaultKind::kPowerLoss) && !place_for_durable_data()) {
+    add_limit(
+        "the data are on the device of /dev/shm, where a correct server may leave out its syncs; "
+        "set TMPDIR to another device");
+  }
   if (!file_.upgrade.empty()) facts_.traits.kinds.insert(FaultKind::kUpgrade);
   const bool has_peers = file_.nodes > 1;
   if (has_peers && !file_.join.empty()) facts_.traits.kinds.insert(FaultKind::kMembership);

@@ -101,22 +101,20 @@ bool is_on_device_of_shared_memory(const std::filesystem::path& folder) {
          own.st_dev == shared.st_dev;
 }
 
-/// A server may leave out its syncs on the device of /dev/shm, as MariaDB does, and would then be
-/// blamed for a power loss. Empty for the usual place.
-std::filesystem::path place_for_durable_data() {
+}  // namespace
+
+std::optional<std::filesystem::path> place_for_durable_data() {
   std::error_code missing;
-  if (!is_on_device_of_shared_memory(std::filesystem::temp_directory_path(missing))) return {};
+  if (!is_on_device_of_shared_memory(std::filesystem::temp_directory_path(missing))) return "";
   for (const char* const place : {"/tmp", "/var/tmp"}) {
     if (::access(place, W_OK) == 0 && !is_on_device_of_shared_memory(place)) return place;
   }
-  return {};
+  return std::nullopt;
 }
-
-}  // namespace
 
 Result<std::unique_ptr<ClusterNodes>> ClusterNodes::start(const ClusterFile& file, bool watched) {
   Result<ServerFolder> folder =
-      ServerFolder::make("cluster", watched ? place_for_durable_data() : "");
+      ServerFolder::make("cluster", watched ? place_for_durable_data().value_or("") : "");
   if (folder.has_error()) return folder.error();
   Result<PlainPath> plain = PlainPath::to(folder->path());
   if (plain.has_error()) return plain.error();

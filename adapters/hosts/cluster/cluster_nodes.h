@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <filesystem>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -29,6 +30,11 @@ struct NodeExit {
   Cause cause = Cause::kOwn;
   std::string text{};  // "ended with exit code 1: the folder is locked"
 };
+
+/// Where watched nodes keep their data: empty for the usual place, and none if every place is on
+/// the device of /dev/shm. A server may leave out its syncs there, as MariaDB does, and would then
+/// be blamed for a power loss.
+[[nodiscard]] std::optional<std::filesystem::path> place_for_durable_data();
 
 /// The running nodes of a cluster file, with their folders and their network. They go with this
 /// object, and with this process. Different nodes may be handled from different threads.
