@@ -63,7 +63,7 @@ class Network {
   /** @type {unknown[]} */
   #states;
   #invariant;
-  /** @type {string[] | undefined} the fields of each state that the harness checks */
+  /** @type {[string, string][] | undefined} the fields of each state that the harness checks, and their names in camel case */
   #watched;
   /** Whether inspections call the verb `invariant`. */
   #checks = false;
@@ -264,7 +264,7 @@ class Network {
       case 'points':
         return points.apply(b);
       case 'watch':
-        this.#watched = b;
+        this.#watched = b.map((/** @type {string} */ name) => [name, name.replace(/_(.)/, (_, letter) => letter.toUpperCase())]);
         return undefined;
       case 'pause':
         node.isPaused = true;

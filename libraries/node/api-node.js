@@ -173,16 +173,16 @@ class NodeState {
     }));
   }
 
-  /** Those of `names` that `state` has, unless they are as last time. @param {Record<string, unknown>} state @param {string[]} names */
+  /** Those of `names` that `state` has, unless they are as last time. @param {Record<string, unknown>} state @param {[string, string][]} names each also in camel case */
   changedFields(state, names) {
     /** @type {Record<string, unknown>} */
     const fields = {};
-    for (const name of names) {
-      const own = name in state ? name : name.replace(/_(.)/, (_, letter) => letter.toUpperCase());
+    for (const [name, camelName] of names) {
+      const own = name in state ? name : camelName;
       if (own in state) fields[name] = typeof state[own] === 'bigint' ? Number(state[own]) : state[own] ?? null;
     }
     const last = this.life.watched;
-    return last && names.every((name) => last[name] === fields[name]) ? undefined : (this.life.watched = fields);
+    return last && names.every(([name]) => last[name] === fields[name]) ? undefined : (this.life.watched = fields);
   }
 
   /** What its code writes from now on is lost. */
