@@ -17,6 +17,7 @@ SOURCE = pathlib.Path(__file__).resolve().parent.parent
 FIND_ONLY = "--shrink-time 0 --confirm-time 0"
 # For a test of what shrinking reaches, which must not depend on the speed of the machine.
 UNTIMED = "--shrink-time 10m"
+COMMAND_SECONDS = 3600 if os.environ.get("CAUSALCHECK_LONG") else 1500
 
 
 def free_port() -> int:
@@ -47,7 +48,7 @@ class ProgramTest(unittest.TestCase):
         self.env = {name: value for name, value in os.environ.items() if not name.startswith(foreign)}
 
     def sh(self, command: str, code: int = 0, **env: str) -> str:
-        done = subprocess.run(["bash", "-ec", command], cwd=self.folder, env=self.env | env, text=True, timeout=3600,
+        done = subprocess.run(["bash", "-ec", command], cwd=self.folder, env=self.env | env, text=True, timeout=COMMAND_SECONDS,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.assertEqual(done.returncode, code, f"{command}\n{done.stdout}")
         return done.stdout

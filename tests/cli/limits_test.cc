@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
+#include "harness/run/schedule/fiber.h"
 #include "tests/cli/program_test.h"
 
 namespace causalcheck {
@@ -110,10 +111,11 @@ TEST_F(Limits, ValuesThatDoNotFitAreRefused) {
 }
 
 TEST_F(Limits, TheProgramKeepsWithinALimitOnMemory) {
+#if defined(CAUSALCHECK_ADDRESS_SANITIZER) || defined(CAUSALCHECK_THREAD_SANITIZER)
+  GTEST_SKIP() << "a sanitizer needs more address space; use the preset release";
+#endif
   const std::string limited =
       "cd '" + folder_.path() + "'; ulimit -s 8192; ulimit -v 1000000; '" CAUSALCHECK_PROGRAM "' ";
-  if (run_in_shell(limited + "--version 2>&1").exit_code != 0)
-    GTEST_SKIP() << "a sanitizer needs more address space; use the preset release";
   const Ran crowded = run_in_shell(limited + "fuzz memory --jobs 200 --time 1h 2>&1");
   EXPECT_EQ(crowded.exit_code, 3) << crowded.output;
   EXPECT_THAT(crowded.output, HasSubstr("use fewer --jobs"));

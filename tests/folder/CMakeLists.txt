@@ -64,6 +64,7 @@ foreach(test IN LISTS tests)
   endif()
   causalcheck_tests_need(${test} TARGETS ${needed})
   if(TEST ${test})
-    set_tests_properties(${test} PROPERTIES ENVIRONMENT "${programs}" TIMEOUT 3600)  # for CAUSALCHECK_LONG
+    set_tests_properties(${test} PROPERTIES ENVIRONMENT "${programs}")
+    set_property(TEST ${test} PROPERTY TIMEOUT)  # the preset has one, and scripts/nightly a longer one
   endif()
 endforeach()

@@ -15,7 +15,7 @@ if(NOT CAUSALCHECK_SANITIZE)
               -DMANUAL_TEST=$<TARGET_FILE:manual_test>
               -P ${CMAKE_CURRENT_SOURCE_DIR}/${test}.cmake)
     # To install runs the build tool, of which a folder takes one at a time.
-    set_tests_properties(${test} PROPERTIES LABELS release RESOURCE_LOCK build)
+    set_tests_properties(${test} PROPERTIES LABELS release RESOURCE_LOCK build TIMEOUT 3600)
   endforeach()
   set_property(TEST package_starts_test APPEND PROPERTY LABELS slow)
   causalcheck_add_python_test(runners/cpp_journey_test.py)

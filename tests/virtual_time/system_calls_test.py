@@ -104,6 +104,6 @@ class SystemCallsTest(ProgramTest):
 
     def test_a_long_computation_that_reads_the_clock_is_not_preempted(self) -> None:
         self.write("busy.py", "import time\nfor _ in range(9000): time.monotonic(), sum(range(50_000))")
-        self.sh("causalcheck virtual-time --seed 1 -- env CAUSALCHECK_HOST=1 python3 -S - <busy.py 2>said")
+        self.sh("timeout -s KILL 300 causalcheck virtual-time --seed 1 -- env CAUSALCHECK_HOST=1 python3 -S - <busy.py 2>said")
         report = json.loads(self.read("said").splitlines()[-1])
         self.assertEqual((report["exit_code"], report["deviations"]), (0, []))
