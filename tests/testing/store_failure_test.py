@@ -30,7 +30,7 @@ class Assertions(FailingTest):
     def test_one_in_setup_or_a_destructor_is_shrunk_and_saved(self) -> None:
         for mode, at in ("Memory", "open"), ("Memory", "close"), ("Folder", "close"), ("Turns", "close"):
             with self.subTest(mode=mode, at=at):
-                self.assertRegex(self.breaks(f"Failing.{mode}", "expect", at), r"(?s)go_wrong_at \(\S*failing_stores.cc:\d+\).*shrunk from.*Keep: ")
+                self.assertRegex(self.breaks(f"Failing.{mode}", "expect", at), r"(?s)go_wrong_at \(\S*failing_stores.cc:\d+\).*(shrunk from|after shrinking).*Keep: ")
 
     def test_one_on_a_thread_of_the_store_counts(self) -> None:
         self.assertIn("planted", self.breaks("Failing.Memory", "thread"))
