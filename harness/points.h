@@ -15,9 +15,30 @@ void causalcheck_sometimes(const char* name, int is_true);
 }
 #endif
 
+#if defined(CAUSALCHECK_POINTS) && defined(__cplusplus) && __cplusplus >= 201703L
+// Each use of a macro announces itself when the program loads, so that a test can list the points
+// that no run has reached. `source` is the text of the macro's first argument.
+extern "C" __attribute__((weak)) void causalcheck_announce_point(const char* source);
+extern "C++" {
+template <class Site>
+inline const bool causalcheck_is_announced = causalcheck_announce_point != nullptr &&
+                                             (causalcheck_announce_point(Site::source()), true);
+}
+#define CAUSALCHECK_ANNOUNCE(text)                      \
+  [] {                                                  \
+    struct Site {                                       \
+      static const char* source() { return text; }      \
+    };                                                  \
+    static_cast<void>(&causalcheck_is_announced<Site>); \
+  }()
+#else
+#define CAUSALCHECK_ANNOUNCE(text) (void)0
+#endif
+
 #ifdef CAUSALCHECK_POINTS
-#define CAUSALCHECK_BUGGIFY(name) (causalcheck_buggify(name) != 0)
-#define CAUSALCHECK_SOMETIMES(name, condition) causalcheck_sometimes(name, (condition) ? 1 : 0)
+#define CAUSALCHECK_BUGGIFY(name) (CAUSALCHECK_ANNOUNCE(#name), causalcheck_buggify(name) != 0)
+#define CAUSALCHECK_SOMETIMES(name, condition) \
+  (CAUSALCHECK_ANNOUNCE(#name), causalcheck_sometimes(name, (condition) ? 1 : 0))
 #else
 #define CAUSALCHECK_BUGGIFY(name) (sizeof(name) == 0)
 #define CAUSALCHECK_SOMETIMES(name, condition) \

@@ -130,7 +130,10 @@ void add_undecided(const Coverage& coverage, std::vector<Untested>& all) {
   add_by_reason("never-called", uncalled, all);
   add_by_reason("never-decided", undecided, all);
   add_by_reason("never-true", points_never_true(coverage), all);
-  add_by_reason("left-out", coverage.left_out, all);
+  GapReasons left_out = coverage.left_out;
+  for (const auto& [name, runs] : coverage.runs_at_point)
+    left_out.erase(gap_text(Gap::kUnreachedPoint, name));
+  add_by_reason("left-out", left_out, all);
 }
 
 std::map<std::string, std::vector<std::string>> unmet_verbs(const Coverage& coverage) {

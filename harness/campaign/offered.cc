@@ -79,6 +79,8 @@ Coverage offered_by(Backend& backend, const CampaignOptions& options) {
   if (powers.api != nullptr) {
     const TableOffer offer = offer_of(powers.api);
     add_offer(offer, coverage);
+    for (const Datum& name : offer.json["announced_points"].items())
+      note_gap(coverage.left_out, Gap::kUnreachedPoint, name.text());
     add_tolerance(offer, faults_of(options.plan.faults), coverage);
   }
   coverage.is_one_seed = powers.api != nullptr && options.plans_evidence && options.runs == 1;

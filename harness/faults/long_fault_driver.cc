@@ -19,6 +19,7 @@ namespace {
 
 using OutageTarget = LongFault::Target;
 
+constexpr std::uint32_t kBulkFailuresMax = 12;
 constexpr Time kOutageWorkLimit = std::chrono::minutes(3);
 constexpr Time kPhasePollInterval = std::chrono::milliseconds(2);
 constexpr int kPollsOfAFailover = 128;
@@ -346,8 +347,11 @@ bool LongFaultDriver::pace(Runtime& runtime) {
 }
 
 bool LongFaultDriver::is_bulk_over() const {
-  constexpr std::uint32_t kBulkFailuresMax = 12;
   return bulk_failures_ >= kBulkFailuresMax || scheduler_.now() > bulk_until_.value_or(Time::max());
+}
+
+bool LongFaultDriver::is_bulk_late() const {
+  return bulk_failures_ < kBulkFailuresMax && bulk_until_.has_value();
 }
 
 void LongFaultDriver::back_off(Runtime& runtime) {

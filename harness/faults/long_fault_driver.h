@@ -50,6 +50,8 @@ class LongFaultDriver {
   void await(std::uint32_t due_fault, std::uint32_t due_ms, bool is_bulk, Runtime& runtime);
   /// Whether the bulk writes have had their time, or have failed too often.
   [[nodiscard]] bool is_bulk_over() const;
+  /// Whether that is because their time has ended, and not because they keep failing.
+  [[nodiscard]] bool is_bulk_late() const;
   /// Gives the nodes some time, after a bulk write has failed.
   void back_off(Runtime& runtime);
   /// Notes when the call that starts at `call` was made.

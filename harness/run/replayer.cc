@@ -106,6 +106,7 @@ void Replayer::prepare() {
   failure_.reset();
   held_ = nullptr;
   has_spun_ = false;
+  late_bulk_writes_ = 0;
   stall_.reset();
   // One client whose calls hang holds up all others, since they wait for their turns.
   if (threads_ != nullptr && faults_ != nullptr && is_of_api(script_)) {
@@ -221,6 +222,7 @@ void Replayer::act(const Act& act) {
   const bool is_useless = threads_ != nullptr && driver != nullptr &&
                           (driver->has_given_up() || (entry.is_bulk && driver->is_bulk_over()));
   if (is_call && (has_spun_ || stall_ || is_useless || (skips_ && skips_(place)))) {
+    if (is_useless && entry.is_bulk && driver->is_bulk_late()) ++late_bulk_writes_;
     done(act.begins);
     return done(act.ends);
   }

@@ -59,6 +59,9 @@ class Replayer {
   /// a table's run with faults does; any other throws RunOverdue.
   [[nodiscard]] const std::optional<std::string>& stall() const { return stall_; }
 
+  /// How many bulk writes the last run left out when their time was over.
+  [[nodiscard]] std::size_t late_bulk_writes() const { return late_bulk_writes_; }
+
   /// As BackendCalls has it.
   [[nodiscard]] const std::string& drain_problem() const { return calls_.drain_problem(); }
   void ask_before_retries(const ReportsCrashes* reporter) { calls_.ask_before_retries(reporter); }
@@ -157,6 +160,7 @@ class Replayer {
   Steering* steering_ = nullptr;
   const Act* held_ = nullptr;  // the call with a hold, until the calls in its span have returned
   bool has_spun_ = false;
+  std::size_t late_bulk_writes_ = 0;
   std::optional<std::string> stall_{};
   bool calls_planned_ = false;
   bool orders_returns_ = false;  // otherwise the plan's choices do

@@ -20,6 +20,7 @@
 #include "harness/run/interrupted.h"
 #include "harness/run/kept_connections.h"
 #include "harness/run/page_cache.h"
+#include "harness/run/run_gaps.h"
 #include "harness/run/run_parts.h"
 #include "harness/run/schedule/watchdog.h"
 #include "harness/store/parsed_offers.h"
@@ -279,6 +280,8 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   if (simulation_ != nullptr) add_simulated_work(plan, simulation_->work(), result.coverage);
   if (const LongFaultDriver* const outages = long_fault()) {
     result.long_faults = outages->tally();
+    if (info_.api_options)
+      note_late_bulk_writes(plan, clients_.replayer().late_bulk_writes(), result.coverage);
     result.faults[static_cast<std::size_t>(FaultKind::kIoError)].hit -= outages->idle_io_errors();
     if (process_is_interrupted) {
       result.report = {};

@@ -12,6 +12,7 @@
 #include "checker/visible.h"
 #include "harness/run/network/network_run.h"
 #include "harness/store/network_steps.h"
+#include "harness/support/text/words.h"
 #include "harness/workload/table/gap_table.h"
 
 namespace causalcheck {
@@ -116,8 +117,11 @@ void note_gaps_of_nodes(const History& history, const TableOffer& offer, Coverag
   const Datum& timers = history.api_calls.front().reply.result["network"]["timers"];
   if (!can_outlast(timers.at(0).number(), timers.at(1).number()))
     note_gap(coverage.left_out, Gap::kLongestTimer);
-  if (model::contract_of(offer, history.declared).sees_latest()) return;
+  const model::Contract contract = model::contract_of(offer, history.declared);
+  if (contract.sees_latest()) return;
   const bool has_requests = has_maelstrom_requests(history);
+  if (contract.reads_own_writes && !contract.has_tokens && !offer.network->is_real_time)
+    note_gap(coverage.left_out, Gap::kMovingClients);
   std::set<std::uint32_t> rejecting;
   std::set<std::uint32_t> serving;
   for (const ApiCall& call : std::span(history.api_calls).subspan(model::settle_in(history))) {
@@ -131,6 +135,14 @@ void note_gaps_of_nodes(const History& history, const TableOffer& offer, Coverag
 }
 
 }  // namespace
+
+void note_late_bulk_writes(const Plan& plan, std::size_t left_out, Coverage& coverage) {
+  if (left_out == 0) return;
+  const auto planned =
+      static_cast<std::size_t>(std::ranges::count_if(plan.script, &ScriptEntry::is_bulk));
+  note_gap(coverage.left_out, Gap::kBulkWrites, {},
+           grouped(planned - left_out) + " of " + grouped(planned));
+}
 
 void note_run_gaps(const History& history, const TableOffer& offer, Coverage& coverage) {
   for (const ApiCall& call : history.api_calls) {

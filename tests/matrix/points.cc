@@ -39,6 +39,7 @@ class Rows {
     const std::lock_guard lock(mutex_);
     return rows_.contains(key) ? std::optional(rows_[key]) : std::nullopt;
   }
+  void compact() { CAUSALCHECK_SOMETIMES("compacts", !rows_.empty()); }  // no table calls it
 
  private:
   const std::function<bool()> fails_;

@@ -68,7 +68,9 @@ class Hosts(PointsTest):
         for host in "table", "threads", "folder":
             with self.subTest(host):
                 command = f"CAUSALCHECK_SEED=1 CAUSALCHECK_FAULTS=none {os.environ['MATRIX_POINTS']} --gtest_filter=Points.{host}"
-                self.assertRegex(self.sh(command, CAUSALCHECK_RUNS="20"), r"points +overwrites: true in \d+ .*\n +write fails: true in")
+                said = self.sh(command, CAUSALCHECK_RUNS="20")
+                self.assertRegex(said, r"points +overwrites: true in \d+ .*\n +write fails: true in")
+                self.assertRegex(said, r"not tested +compacts \(a point\): it is in the program, but no run reached it")
                 self.assertEqual(self.sh(command, 1, BUG="1", CAUSALCHECK_RUNS="200").count(IS_TRUE), 1)
 
 

@@ -132,6 +132,7 @@ Datum OpenApiStore::offer() const {
   const ApiTable model = table_->reference ? table_->reference() : ApiTable{};
   const Datum offer = Datum::of_object({
       {"acks", Datum::of_boolean(table_->verbs.contains("ack"))},
+      {"announced_points", announced_points()},
       {"bursts", Datum::of_boolean(true)},
       {"byte_keys", Datum::of_boolean(true)},
       {"cascade", Datum::of_boolean(takes_cascade(*table_) && !connects)},

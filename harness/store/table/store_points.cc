@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <mutex>
+#include <set>
 #include <utility>
 
 #include "harness/points.h"
@@ -25,7 +26,24 @@ struct SparePoints {
   std::vector<StorePoints*> unused{};
 };
 
+// Static initializers fill it, in any order.
+struct AnnouncedPoints {
+  QuietMutex mutex{};
+  std::set<std::string> names{};
+};
+
+AnnouncedPoints& announced() {
+  static AnnouncedPoints& all = *new AnnouncedPoints;
+  return all;
+}
+
 }  // namespace
+
+Datum announced_points() {
+  const std::lock_guard lock(announced().mutex);
+  const std::set<std::string>& names = announced().names;
+  return names.empty() ? Datum() : Datum::of_list({names.begin(), names.end()});
+}
 
 std::shared_ptr<StorePoints> StorePoints::make() {
   static SparePoints& spare = *new SparePoints;
@@ -143,6 +161,14 @@ Datum StorePoints::take_reports() {
 int causalcheck_buggify(const char* name) {
   causalcheck::StorePoints* const points = causalcheck::points_of_macro();
   return points != nullptr && points->buggify(name) ? 1 : 0;
+}
+
+// Only the name of a plain string literal is known before its point is reached.
+extern "C" void causalcheck_announce_point(const char* source) {
+  const std::string_view text = source;
+  if (!text.starts_with('"') || text.find_first_of("\"\\", 1) != text.size() - 1) return;
+  const std::lock_guard lock(causalcheck::announced().mutex);
+  causalcheck::announced().names.emplace(text.substr(1, text.size() - 2));
 }
 
 void causalcheck_sometimes(const char* name, int is_true) {

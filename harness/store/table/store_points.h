@@ -71,4 +71,8 @@ class StorePoints {
   Network* network_ = nullptr;
 };
 
+/// The names that the macros of harness/points.h have in this program, as a list. Null if it has
+/// none.
+[[nodiscard]] Datum announced_points();
+
 }  // namespace causalcheck

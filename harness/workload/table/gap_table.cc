@@ -134,6 +134,12 @@ constexpr auto kGapRows = std::to_array<GapRow>({
     {Gap::kReadsBeforeSync, "", "reads of data that is not yet durable",
      "a value that was read may vanish at a restart if its write had no response; claim "
      "linearizable to check that"},
+    {Gap::kBulkWrites, "", "all of the bulk writes",
+     "a run made only {} in their time; lower the server's thresholds for snapshots and new files"},
+    {Gap::kMovingClients, "", "clients that change their node",
+     "each stayed at one; if yours move, offer connect with a session token "
+     "(docs/reference/guarantees.md#session-tokens-and-revisions)"},
+    {Gap::kUnreachedPoint, "", "{} (a point)", "it is in the program, but no run reached it"},
     {Gap::kLongestTimer, "", "the longest timer",
      "no run can outlast it while the shortest one fires; shorten it for the test"},
 });

@@ -70,6 +70,9 @@ enum class Gap : std::uint8_t {
   kProgressAfterDiskError,
   kWritesAtEveryConnection,
   kReadsBeforeSync,
+  kBulkWrites,
+  kMovingClients,
+  kUnreachedPoint,
   kLongestTimer,
 };
 

@@ -74,7 +74,7 @@ Datum StoreAccess::recorded() const {
   // These change with the library or the protocol, and a saved run has to keep its bytes.
   for (const char* const name :
        {"disposable", "apart", "drains", "reads_nodes", "nodes", "needs_cascades", "bursts",
-        "nests", "checks_events", "storage_calls", "byte_keys", "points"}) {
+        "nests", "checks_events", "storage_calls", "byte_keys", "points", "announced_points"}) {
     told = told.with(name, {});
   }
   if (is_owned && is_alone) return told;
