@@ -96,6 +96,10 @@ class Age(ServerTest):
         self.assertGreater(len(bulk), 500)
         self.assertEqual({call["due_ms"] for call in bulk}, {2})
 
+    def test_the_summary_counts_bulk_writes_that_were_too_slow(self) -> None:
+        result = self.result(f"fuzz {self.table()} --env TOY=slow-writes --faults crash --seed 2 --runs 1 {FIND_ONLY}")
+        self.assertRegex(json.dumps(result["not_tested"]), r"all of the bulk writes: a run made only [\d,]+ of [\d,]+ in their time")
+
     def test_unanswered_writes_cost_no_cluster_and_some_clients_only_read(self) -> None:
         flags = f"--env WHOLE=1 --faults crash --seed 1 --vary keys {FIND_ONLY}"
         self.result(f"fuzz {self.table(nodes=2, setup='echo {name} >>set-up')} {flags} --runs 4")
@@ -103,6 +107,13 @@ class Age(ServerTest):
         plans = (self.plan_of(self.result(f"fuzz {self.table(nodes=2)} {flags.replace('seed 1', f'seed {seed}')} --runs 20 --env VERSION=forgets", 1))
                  for seed in range(1, 20))
         self.assertTrue(any({call["invoke"] for call in plan["script"] if call.get("client") == "D"} == {"get"} for plan in plans))
+
+
+class Overlap(ServerTest):
+    def test_calls_overlap_at_a_weak_level(self) -> None:
+        flags = f"{self.table()} --env LEVEL=causal --env WHOLE=1 --env THREADS=1 --faults pause --seed 1 --vary keys {FIND_ONLY}"
+        self.assertNotIn("no two calls overlapped", self.sh(f"causalcheck fuzz {flags} --runs 2"))
+        self.sh(f"causalcheck fuzz {flags} --env TOY=shares-request --runs 10", 1)
 
 
 class Waiting(ServerTest):

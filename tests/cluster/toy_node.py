@@ -29,6 +29,7 @@ lines = [line for line in log if line.endswith("]\n") and "\0" not in line]
 values = dict(json.loads(line[line.rindex('["key-'):]) for line in lines if '["key-' in line)
 lock, writes = threading.Lock(), itertools.count()
 written_at: dict[str, float] = {}
+request: list[str] = []
 if bug == "empties-log":
     log.truncate(0)
 stored = set(values)
@@ -76,6 +77,12 @@ class Handler(socketserver.StreamRequestHandler):
         if "ACCESS_LOG" in os.environ:
             with open(os.environ["ACCESS_LOG"], "a") as access:
                 print(key, file=access)
+        if bug == "shares-request":
+            request[:] = key, *value
+            time.sleep(0.002)
+            key, *value = request
+        if bug == "slow-writes" and value:
+            time.sleep(0.02)
         with lock:
             if bug == "locks-after-a-miss" and not value and key in stored - set(values):
                 open(data + "/missed", "w").close()

@@ -28,4 +28,5 @@ if "WHOLE" in os.environ:
     verbs |= {"delete": lambda key: ask("key-" + key, None), "list": keys, "size": lambda: len(keys()),
               "delete_prefix": lambda prefix: [ask("key-" + key, None) for key in keys(prefix)]}
     more = {"connect": lambda _client: verbs}
-serve(lambda _env: {**verbs, **more, "find_leader": lambda: nodes()[0], "contract": {"keys": ["plain"], "consistency": "linearizable"}})
+serve(lambda _env: {**verbs, **more, "find_leader": lambda: nodes()[0], "contract": {"keys": ["plain"], "consistency": os.environ.get("LEVEL", "linearizable")}},
+      threads="THREADS" in os.environ)

@@ -10,12 +10,16 @@
 
 #include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/script_rules.h"
+#include "harness/workload/plan/split_mix.h"
 
 namespace causalcheck {
 namespace cluster_draws {
 namespace {
 
 constexpr std::size_t kBulkKeys = 16;
+constexpr char kBulkLetter = 'z';
+constexpr char kRivalLetter = 'y';
+constexpr std::uint32_t kRivals = 2;
 
 /// Servers send a snapshot or roll a log after so many entries, or after so many bytes.
 struct BulkSize {
@@ -47,6 +51,11 @@ class ClusterCalls : ScriptDraws {
     });
   }
 
+  // Without real time, a watch can be checked only against the writes of one client.
+  [[nodiscard]] bool can_overlap() const {
+    return menu.offer.overlaps && writers_ > 1 && (menu.contract.sees_latest() || !has_watches_);
+  }
+
   // A client that writes leaves a node which is cut off, since its writes fail there.
   void add_readers(std::uint32_t count) {
     const ClientId first = plan.clients;
@@ -66,18 +75,50 @@ class ClusterCalls : ScriptDraws {
     plan.script = std::move(script);
   }
 
+  // A server's threads race only in calls that overlap. The rivals have keys of their own, so any
+  // kind of script keeps its meaning.
+  void add_rivals() {
+    constexpr std::uint32_t kCallsPerRace = 3;
+    const ClientId first = plan.clients;
+    plan.clients += kRivals;
+    const std::size_t settle = settle_in(plan.script);
+    Position position = 0;
+    CallScript script;
+    for (std::size_t i = 0; i < plan.script.size(); ++i) {
+      script.push_back(plan.script[i]);
+      if (i == 0 || i + 1 >= settle || !can_get_rivals(i) || !draws.one_in(kCallsPerRace)) continue;
+      for (std::uint32_t rival = 0; rival < kRivals; ++rival) {
+        const Datum key = own_key(kRivalLetter, rival);
+        ScriptEntry& call =
+            script.emplace_back(draws.one_in(2) ? call_of(ApiVerb::kGet, {key})
+                                                : call_of(ApiVerb::kPut, {key, arguments.value()}));
+        call.client = client_label(first + rival);
+        call.due_fault = plan.script[i].due_fault;
+        call.due_ms = plan.script[i].due_ms;
+      }
+      for (ScriptEntry& call : std::span(script).last(kRivals + 1)) {
+        call.start = ++position;
+        call.end = call.start + kRivals + 1;
+      }
+      position += kRivals + 1;
+    }
+    plan.script = std::move(script);
+  }
+
   // The keys are new ones, so that no write of the script is overwritten before it is read. Only
   // watches get some of theirs.
   void add_bulk_writes() {
     const BulkSize size = kBulkSizes.at(draws.below(kBulkSizes.size()));
     static_cast<void>(arguments.use_long_values(size.value_bytes));
-    const bool has_watches = std::ranges::any_of(
-        plan.script, [](const ScriptEntry& entry) { return opens_watch(entry.invocation.verb); });
     const auto [place, is_under_fault] = place_of_bulk();
     const std::uint32_t fault = plan.script[place].due_fault;
+    // Where replicas may lag, each key keeps one writer.
+    const std::size_t keys =
+        menu.contract.sees_latest() ? kBulkKeys : kBulkKeys / writers_ * writers_;
     CallScript bulk;
     for (std::size_t i = 0; i < size.writes; ++i) {
-      const Datum key = has_watches && draws.one_in(16) ? arguments.key() : bulk_key(i % kBulkKeys);
+      const Datum key =
+          has_watches_ && draws.one_in(16) ? arguments.key() : own_key(kBulkLetter, i % keys);
       const bool deletes = menu_has(menu, ApiVerb::kDelete) && draws.one_in(8);
       ScriptEntry& write =
           bulk.emplace_back(deletes ? call_of(ApiVerb::kDelete, {key})
@@ -86,21 +127,29 @@ class ClusterCalls : ScriptDraws {
       write.due_fault = is_under_fault ? fault : 0;
       write.due_ms = is_under_fault ? kDueAtEffect : 0;
     }
-    if (menu.offer.overlaps && menu.contract.sees_latest())
-      overlap(std::span(bulk).subspan(1, bulk.size() - 2));
+    if (can_overlap()) overlap(std::span(bulk).subspan(1, bulk.size() - 2));
     plan.script.insert(at(place), bulk.begin(), bulk.end());
     const std::size_t settle = settle_in(plan.script);
     for (std::size_t i = 0; settle < plan.script.size() && i < kBulkKeys; ++i) {
-      plan.script.push_back(call_of(ApiVerb::kGet, {bulk_key(i)}));
+      plan.script.push_back(call_of(ApiVerb::kGet, {own_key(kBulkLetter, i)}));
       if (!menu.contract.is_one_session)
         plan.script.back().client = client_label(static_cast<ClientId>(i % writers_));
     }
   }
 
  private:
+  /// Whether this is a plain call of one key, and neither it nor its neighbours overlap anything.
+  [[nodiscard]] bool can_get_rivals(std::size_t place) const {
+    const ScriptEntry& entry = plan.script[place];
+    const Invocation& call = entry.invocation;
+    return row_of(call.verb).reach == ApiReach::kKey && call.on.is_null() && call.handle == 0 &&
+           entry.awaits == ScriptEntry::Await::kNo && entry.start == 0 && !entry.is_bulk &&
+           plan.script[place - 1].start == 0 && plan.script[place + 1].start == 0;
+  }
+
   /// The clients write in rounds, so that a server can commit several writes at once.
   void overlap(std::span<ScriptEntry> writes) const {
-    for (std::size_t i = 0; writers_ > 1 && i < writes.size(); ++i) {
+    for (std::size_t i = 0; i < writes.size(); ++i) {
       writes[i].client = client_label(static_cast<ClientId>(i % writers_));
       writes[i].start = 2 * (i - i % writers_) + i % writers_ + 1;
       writes[i].end = writes[i].start + writers_;
@@ -117,11 +166,11 @@ class ClusterCalls : ScriptDraws {
     return entry;
   }
 
-  [[nodiscard]] Datum bulk_key(std::size_t number) const {
-    constexpr double kFirstNumber = 10'000;
-    return menu.contract.has_number_keys
-               ? Datum::of_number(kFirstNumber + static_cast<double>(number))
-               : Datum(fmt::format("z{}", number));
+  /// A key that the script does not have. `letter` is kBulkLetter or kRivalLetter.
+  [[nodiscard]] Datum own_key(char letter, std::size_t number) const {
+    const double first = letter == kBulkLetter ? 10'000 : 11'000;
+    return menu.contract.has_number_keys ? Datum::of_number(first + static_cast<double>(number))
+                                         : Datum(fmt::format("{}{}", letter, number));
   }
 
   /// The first entry of a fault that keeps one node away, and lets the others work. If there is no
@@ -149,7 +198,13 @@ class ClusterCalls : ScriptDraws {
   }
 
   const std::uint32_t writers_;
+  const bool has_watches_ = std::ranges::any_of(
+      plan.script, [](const ScriptEntry& entry) { return opens_watch(entry.invocation.verb); });
 };
+
+/// One of each two seeds has them, so that a short campaign does. Which one is drawn, since the
+/// kinds and targets of faults take turns from seed to seed, and bulk writes have to meet them all.
+bool has_bulk_writes(std::uint64_t seed) { return seed % 2 == split_mix(seed / 2 + 7) % 2; }
 
 }  // namespace
 }  // namespace cluster_draws
@@ -166,10 +221,16 @@ void add_calls_of_cluster(const ScriptDraws& with, const PlanOptions& options) {
       plan.clients + nodes <= kPlanClientsMax && with.draws.one_in(2))
     calls.add_readers(nodes);
   const Variety variety = options.variety.value_or(Variety{});
-  const bool has_room =
-      with.menu.pools.keys_max >= with.arguments.keys().size() + cluster_draws::kBulkKeys &&
-      !with.menu.contract.capacity;
-  if (variety.keys && variety.events && has_room && plan.seed % 2 == 0) calls.add_bulk_writes();
+  const bool has_room = with.menu.pools.keys_max >= with.arguments.keys().size() +
+                                                        cluster_draws::kBulkKeys +
+                                                        cluster_draws::kRivals &&
+                        !with.menu.contract.capacity;
+  if (!variety.keys || !has_room) return;
+  if (variety.events && cluster_draws::has_bulk_writes(plan.seed)) calls.add_bulk_writes();
+  constexpr std::uint32_t kRunsPerRunWithoutRivals = 4;
+  if (calls.can_overlap() && plan.clients + cluster_draws::kRivals <= kPlanClientsMax &&
+      !with.draws.one_in(kRunsPerRunWithoutRivals))
+    calls.add_rivals();
 }
 
 }  // namespace causalcheck

@@ -6,7 +6,8 @@
 namespace causalcheck {
 
 /// Adds to the finished script of a map under a sequence of long faults: clients that only read,
-/// and thousands of writes while a node is away. Other scripts stay as they are.
+/// clients whose calls overlap the others, and thousands of writes while a node is away. Other
+/// scripts stay as they are.
 void add_calls_of_cluster(const ScriptDraws& with, const PlanOptions& options);
 
 }  // namespace causalcheck
