@@ -476,6 +476,7 @@ causalcheck_add_library(
     workload/table/leftovers.cc workload/table/leftovers.h
     workload/table/maelstrom_draws.cc workload/table/maelstrom_draws.h
     workload/table/method_draws.cc workload/table/method_draws.h
+    workload/table/network/delivery_reads.cc workload/table/network/delivery_reads.h
     workload/table/network/lag_draws.cc workload/table/network/lag_draws.h
     workload/table/network/network_draws.cc workload/table/network/network_draws.h
     workload/table/network/network_entries.cc workload/table/network/network_entries.h

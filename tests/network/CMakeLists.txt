@@ -20,7 +20,7 @@ if(TARGET libraft_test)
   set(library_example libraft_test)
   list(APPEND programs "LIBRAFT_EXAMPLE=$<TARGET_FILE:libraft_test>")
 endif()
-foreach(test IN ITEMS cpp_nodes_test endings_test event_loops_test go_nodes_test library_examples_test maelstrom_test nodes_test
+foreach(test IN ITEMS cpp_nodes_test endings_test event_loops_test go_nodes_test lagging_test library_examples_test maelstrom_test nodes_test
                       protocols_test python_nodes_test raft_terms_test runtimes_test rust_nodes_test)
   causalcheck_add_python_test(network/${test}.py)
   if(TEST ${test})

@@ -25,6 +25,7 @@
 #include "harness/workload/table/life_draws.h"
 #include "harness/workload/table/maelstrom_draws.h"
 #include "harness/workload/table/method_draws.h"
+#include "harness/workload/table/network/delivery_reads.h"
 #include "harness/workload/table/network/network_draws.h"
 #include "harness/workload/table/network/node_draws.h"
 #include "harness/workload/table/scale_draws.h"
@@ -87,6 +88,7 @@ class ApiScriptMaker {
       pace_requests(*workload, plan_);
     } else {
       draw_node_terms(menu_, faults_of(options_.faults), is_sequential_, plan_);
+      if (!is_sequential_ && !aim_) draw_delivery_reads(menu_, faults_of(options_.faults), plan_);
     }
     plan_.faults = names_of(faults_in(plan_.script));
   }

@@ -53,6 +53,7 @@ class NetworkDraws : LagDraws {
       add_around_idle_time();
     } else {
       add_with_faults();
+      draw_length_of_last_fault();
     }
     calls[settle].timing = {.after_ms = gap_, .wait_ms = pace_.failover_ms};
     for (std::size_t i = settle; i < calls.size(); ++i) {
@@ -112,6 +113,25 @@ class NetworkDraws : LagDraws {
     } else {
       add_mixture();
     }
+  }
+
+  /// In any style of run, the last fault may go on for seconds after the calls that have met it, so
+  /// that what they did on each side outlasts a store's grace periods. Few later writes repair
+  /// that.
+  void draw_length_of_last_fault() {
+    constexpr std::uint32_t kRunsPerLongFault = 4;
+    ShapeDraws length(split_mix(seed_) + 45);
+    if (menu_.contract.sees_latest() || is_real_time() || aim_of(seed_) ||
+        !length.one_in(kRunsPerLongFault + ticks_in(100)))
+      return;
+    const auto is_fault = [](const ScriptEntry& entry) { return entry.change.fault.has_value(); };
+    const auto after_fault = std::find_if(script_.rbegin(), script_.rend(), is_fault).base();
+    if (after_fault == script_.begin()) return;
+    const auto heal = std::find_if(after_fault, script_.end(), [](const ScriptEntry& entry) {
+      return entry.kind == ScriptEntry::Kind::kNetwork && entry.timing.count == 0;
+    });
+    std::uint32_t& wait_ms = heal == script_.end() ? gap_ : heal->timing.after_ms;
+    wait_ms = std::max(wait_ms, length.one_of(kOutagesMs));
   }
 
   /// One node gets the calls that were drawn for one client.
