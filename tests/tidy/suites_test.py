@@ -35,7 +35,7 @@ class ChosenTests(unittest.TestCase):
 
     def test_a_path_chooses_the_tests_of_its_groups(self) -> None:
         self.assertEqual(self.chosen("adapters/stores/redis/redis_adapter.cc", "page/view/app.js"), {"redis_test", "page_browser_test"})
-        self.assertEqual(self.chosen("harness/run/ending.h"), {"virtual_time_test", "watch_test", "manual_docs_guide_races"})
+        self.assertEqual(self.chosen("harness/run/kept_connections.h"), {"virtual_time_test", "watch_test", "manual_docs_guide_races"})
         self.assertEqual(self.chosen("CHANGELOG.md"), set())
         self.assertEqual(self.chosen(), set())
 

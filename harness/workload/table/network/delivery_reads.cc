@@ -60,8 +60,7 @@ class CatchUps {
     if (writes_ >= writes_per_catch_up_ && !entry.timing.counts_messages()) add_catch_up();
     if (entry.is_call()) move_away(entry);
     if (writes_one_key(entry) && catch_ups_ < kCatchUpsOfARun) link_to_last_write(entry);
-    const bool heals =
-        entry.kind == ScriptEntry::Kind::kNetwork && entry.change == NetworkChange{};
+    const bool heals = entry.kind == ScriptEntry::Kind::kNetwork && entry.change == NetworkChange{};
     script_.push_back(std::move(entry));
     if (heals && catch_ups_ < kCatchUpsOfARun) spread_deliveries();
   }
