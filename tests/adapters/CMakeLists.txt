@@ -16,7 +16,7 @@ causalcheck_add_tests(NAME adapters_tests SANITIZED
     plain_keys_test.cc
     replicated_test.cc
     runs_on_backends_test.cc
-    servers_test.cc
+    server_processes_test.cc
     transacting.h
     troubled_store.h
     watching.h

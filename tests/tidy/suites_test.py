@@ -16,6 +16,11 @@ class Suites(unittest.TestCase):
         text = "".join(runner.read_text() for runner in runners)
         self.assertEqual([test.name for test in TESTS.glob("*/*_test.py") if test.stem not in text], [])
 
+    def test_no_two_files_make_entries_of_one_name(self) -> None:
+        """The lists of tests know an entry only by its name, so a line that is meant for one would apply to both."""
+        names = [test.stem for test in TESTS.glob("*/*_test.*") if test.suffix in (".cc", ".py")]
+        self.assertEqual({name for name in names if names.count(name) > 1}, set())
+
     def test_each_pattern_names_cases_of_its_file(self) -> None:
         for entry, pattern in re.findall(r"^!?(\w+)\.(.*)", (TESTS / "extended_tests.txt").read_text(), re.MULTILINE):
             text = "".join(file.read_text() for folder in ("*", "runners/conformance") for file in TESTS.glob(f"{folder}/{entry}.*"))
