@@ -43,6 +43,7 @@ causalcheck_add_library(
     explain/counterexample.cc explain/counterexample.h
     explain/explain_calls.cc explain/explain_calls.h
     explain/call_text.cc explain/call_text.h
+    explain/failure_slice.cc explain/failure_slice.h
     explain/model_counterexample.cc explain/model_counterexample.h
     explain/network_story.cc explain/network_story.h
     explain/wrong_read.cc explain/wrong_read.h
@@ -130,6 +131,8 @@ causalcheck_add_library(
     model/linearize.h
     model/busy_register.cc model/busy_register.h
     model/call_clusters.cc model/call_clusters.h
+    model/failure_keys.cc model/failure_keys.h
+    model/named_keys.h
     model/possible_maps.cc model/possible_maps.h
     model/quick_map.cc
     model/version_pruner.cc model/version_pruner.h

@@ -14,6 +14,15 @@ namespace causalcheck {
 /// One line of a counterexample.
 struct ShownCall {
   enum class Kind : std::uint8_t { kCall, kFinalRead, kFault, kGap, kMessage, kOutput, kNote };
+  /// What a line may have to do with the failure. A long run is folded by that.
+  enum class Bearing : std::uint8_t {
+    kOwed,         // the last acknowledged write to the failure's keys
+    kMayLoseData,  // a fault of a process or a disk, a reopening or maintenance
+    kDisturbs,     // another fault that lasts or meets an involved call, or the end of all faults
+    kOnKeys,       // a write that may reach the failure's keys, or a move of one of its clients
+    kUnknown,
+    kNone,  // a sync, a reconnection, or a call that failed on other keys
+  };
   Kind kind = Kind::kCall;
   std::string client{};    // of a kCall
   std::string text{};      // get("k1") -> "v1"
@@ -29,6 +38,7 @@ struct ShownCall {
   // Of a table.
   std::string method{};
   std::size_t count = 1;  // of the like calls that are folded into this line
+  Bearing bearing = Bearing::kUnknown;
 };
 
 /// One call happened before another. They are named by their starts.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <span>
@@ -10,19 +11,22 @@
 #include "checker/error_facts.h"
 #include "checker/explain/chain_story.h"
 #include "checker/explain/explain_calls.h"
+#include "checker/explain/failure_slice.h"
 #include "checker/explain/network_story.h"
 #include "checker/judge/model_report.h"
 #include "checker/model/call_errors.h"
+#include "checker/model/failure_keys.h"
 #include "checker/model/model.h"
 #include "checker/model/models.h"
+#include "checker/model/replicas.h"
 #include "checker/model/table_offer.h"
 #include "checker/visible.h"
 
 namespace causalcheck {
 namespace {
 
-constexpr std::size_t kModelLinesWhole = 20;
-constexpr std::size_t kModelLinesKept = 12;
+constexpr std::size_t kRacingCallsWhole = 20;
+constexpr std::size_t kRacingCallsKept = 12;
 constexpr std::size_t kFillCallsMin = 12;
 
 const char* how_it_failed(const ApiReply& reply) {
@@ -222,24 +226,50 @@ std::vector<std::string> advice_on_sessions(Guarantee broken, const model::Failu
   return advice;
 }
 
-/// Of a long run: the involved calls, the faults, and the last calls before the failure.
-std::vector<ShownCall> shortened_calls(std::vector<ShownCall> calls) {
-  const bool is_timed =
-      std::ranges::any_of(calls, [](const ShownCall& call) { return call.ms.has_value(); });
-  if (calls.size() <= (is_timed ? 2 : 1) * kModelLinesWhole) return calls;
-  std::set<std::size_t> kept;
-  for (std::size_t i = 0; i < calls.size(); ++i) {
-    if (calls[i].is_involved || i == 0) kept.insert(i);
-  }
-  for (const bool only_faults : {true, false}) {
-    const std::size_t most =
-        (is_timed ? 2 * kModelLinesWhole : kModelLinesKept) / (only_faults ? 2 : 1);
-    for (std::size_t i = calls.size(); i-- > 0 && kept.size() < most;) {
-      if (!only_faults || calls[i].kind == ShownCall::Kind::kFault) kept.insert(i);
+/// Tells what each call has to do with a failure.
+class CallBearings {
+ public:
+  CallBearings(const std::optional<model::Failure>& failure, const History& history) {
+    for (std::size_t i = 1; failure && i < history.api_calls.size(); ++i) {
+      if (!failure->involves(i)) continue;
+      const ApiCall& call = history.api_calls[i];
+      keys_.add(call.invocation);
+      clients_.insert(call.client);
+      starts_.insert(call.start);
+    }
+    // The model blames the latest write, even if that has no known outcome.
+    const std::optional<std::size_t> cause = failure ? failure->mismatch.cause : std::nullopt;
+    if (!cause || history.api_calls[*cause].reply.is_ok()) return;
+    for (const ApiCall& call : std::span(history.api_calls).first(failure->call)) {
+      if (call.reply.is_ok() && writes_keys(call)) owed_ = call.start;
     }
   }
-  return excerpt_of(calls, kept);
-}
+
+  [[nodiscard]] ShownCall::Bearing of(const ApiCall& call) const {
+    using enum ShownCall::Bearing;
+    const ApiVerb verb = call.invocation.verb;
+    if (starts_.empty() || starts_.contains(call.start)) return kUnknown;
+    if (call.start == owed_) return kOwed;
+    if (verb == ApiVerb::kReopen || verb == ApiVerb::kMaintain) return kMayLoseData;
+    if (verb == ApiVerb::kSettle) return kDisturbs;
+    if (verb == ApiVerb::kReconnect) return clients_.contains(call.client) ? kOnKeys : kNone;
+    if (writes_keys(call) && call.reply.status != ApiReply::Status::kRejected) return kOnKeys;
+    return call.reply.is_ok() && verb != ApiVerb::kSync ? kUnknown : kNone;
+  }
+  [[nodiscard]] ShownCall::Bearing of(const FaultWindow& fault) const {
+    return bearing_of(fault, starts_.contains(fault.call));
+  }
+
+ private:
+  [[nodiscard]] bool writes_keys(const ApiCall& call) const {
+    return row_of(call.invocation.verb).writes && keys_.may_be_reached_by(call.invocation);
+  }
+
+  model::FailureKeys keys_{};
+  std::optional<Position> owed_{};
+  std::set<ClientId> clients_{};
+  std::set<Position> starts_{};
+};
 
 /// Such a row gets a line of its own, which would otherwise hide how many keys there are.
 bool begins_row_of_one_key(std::size_t first, const std::vector<ApiCall>& all) {
@@ -282,9 +312,9 @@ std::size_t end_of_fill(std::size_t first, Position until,
 std::set<std::size_t> racing_calls(const model::Failure& failure, Position until,
                                    const History& history) {
   std::set<std::size_t> calls(failure.race.begin(), failure.race.end());
-  if (calls.size() <= kModelLinesWhole) return calls;
+  if (calls.size() <= kRacingCallsWhole) return calls;
   std::erase_if(calls, [&](std::size_t i) { return history.api_calls[i].start > until; });
-  while (calls.size() > kModelLinesKept) calls.erase(calls.begin());
+  while (calls.size() > kRacingCallsKept) calls.erase(calls.begin());
   return calls;
 }
 
@@ -302,6 +332,7 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
   while (reconnects.size() > kReconnectsShown) reconnects.erase(reconnects.begin());
   const std::set<std::size_t> race =
       failure ? racing_calls(*failure, last, history) : std::set<std::size_t>();
+  const CallBearings bearings(failure, history);
   std::vector<ShownCall> calls;
   if (const Datum& options = all.front().invocation.arguments.at(0); !options.members().empty()) {
     calls.push_back({.kind = ShownCall::Kind::kGap, .text = "options: " + brief_text(options)});
@@ -318,6 +349,7 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
                                (reconnects[i] ? " keeps its connection" : " gets a new connection"),
                        .start = call.start,
                        .is_involved = true});
+      if (i != reconnects.rbegin()->first) calls.back().bearing = ShownCall::Bearing::kNone;
     }
     const bool is_wrong = failure && failure->call == i;
     const bool is_its_handle =
@@ -333,6 +365,7 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
          .is_involved = is_wrong || is_its_handle || race.contains(i) ||
                         call.invocation.closes_while_busy() || (failure && failure->involves(i)),
          .method = std::string(call.invocation.method())});
+    if (!calls.back().is_involved) calls.back().bearing = bearings.of(call);
     // A proof links single calls.
     const bool has_proof =
         call.node || (failure && !(failure->chain.empty() && failure->race.empty()));
@@ -350,7 +383,9 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
     return calls;
   }
   for (const FaultWindow& fault : history.faults) {
-    if (fault.start < last) calls.push_back(shown_fault(fault));
+    if (fault.start >= last) continue;
+    calls.push_back(shown_fault(fault));
+    calls.back().bearing = bearings.of(fault);
   }
   std::ranges::stable_sort(calls, {}, &ShownCall::start);
   return calls;
@@ -371,7 +406,7 @@ void show_store_failure(const FaultWindow& failure, const History& history, Coun
     line->is_involved = true;
   }
   std::erase_if(calls, [died](const ShownCall& call) { return call.start > died; });
-  made.calls = shortened_calls(std::move(calls));
+  made.calls = failure_slice(std::move(calls));
 }
 
 /// Adds what the store has printed before `until`. Of many lines, the first and the last are kept.
@@ -404,17 +439,37 @@ std::optional<model::Failure> failure_shown_by(const Violation* violation) {
   return *violation->failure;
 }
 
+/// The model rejects a read that misses a write of its own client, and the checks of replicas are
+/// then not made. If one of them blames the same read, it has the better name, and the chain.
+Violation with_named_guarantee(Violation violation, const History& history) {
+  if (violation.guarantee != Guarantee::kModel || !violation.failure) return violation;
+  const model::Failure& failure = *violation.failure;
+  const std::optional<std::size_t> cause = failure.mismatch.cause;
+  if (!cause || !failure.race.empty() ||
+      history.api_calls[*cause].client != history.api_calls[failure.call].client)
+    return violation;
+  const model::Contract contract = model::contract_of(offer_in(history), history.declared);
+  if (contract.sees_latest() || model::has_own_model(history)) return violation;
+  const std::optional<model::Failure> own =
+      model::check_replicas(history)[Guarantee::kReadYourWrites].failure;
+  if (!own || own->call != failure.call || own->chain.empty()) return violation;
+  violation.guarantee = Guarantee::kReadYourWrites;
+  violation.failure = {std::make_shared<const model::Failure>(*own)};
+  return violation;
+}
+
 }  // namespace
 
 std::vector<ShownCall> calls_of_table(const Violation* violation, const History& history) {
   return calls_up_to(failure_shown_by(violation), history);
 }
 
-Counterexample model_counterexample(const Violation& violation, const History& history) {
+Counterexample model_counterexample(const Violation& found, const History& history) {
+  const Violation violation = with_named_guarantee(found, history);
   const std::optional<model::Failure> failure = failure_shown_by(&violation);
   Counterexample made{.heading = heading_of_violation(violation),
-                      .calls = shortened_calls(calls_up_to(failure, history)),
-                      .fingerprint = fingerprint(violation)};
+                      .calls = failure_slice(calls_up_to(failure, history)),
+                      .fingerprint = fingerprint(found)};
   if (failure) {
     made.sentence = sentence_of_failure(*failure, history);
     made.advice = violation.guarantee == Guarantee::kModel
@@ -434,7 +489,7 @@ Counterexample model_counterexample(const Violation& violation, const History& h
         history.api_calls[failure->call].reply.is_ok())
       made.advice.clear();
     made.advice.insert(made.advice.end(), advice.begin(), advice.end());
-    add_network_messages(history, end == 0 ? kNever : end, made);
+    add_network_messages(history, end == 0 ? kNever : end, failure, made);
   }
   add_output_lines(history, end == 0 ? kNever : end, made.calls);
   return made;
@@ -449,7 +504,7 @@ Counterexample model_counterexample(const RecordedCall& error, const History& hi
   Counterexample made{
       .heading = "error",
       .sentence = error_sentence(error, history),
-      .calls = shortened_calls(calls_up_to(model::unexplained_error(history), history)),
+      .calls = failure_slice(calls_up_to(model::unexplained_error(history), history)),
       .fingerprint = error_fingerprint(error)};
   const ApiCall* const call = model::first_unexplained(history);
   if (call != nullptr && model::has_hung(*call)) {

@@ -11,9 +11,8 @@ namespace causalcheck {
 [[nodiscard]] std::vector<ShownCall> calls_of_table(const Violation* violation,
                                                     const History& history);
 
-/// The counterexample of a run of the whole API. `violation` is of `model` or of `availability`.
-[[nodiscard]] Counterexample model_counterexample(const Violation& violation,
-                                                  const History& history);
+/// The counterexample of a run of the whole API. `found` is of `model` or of `availability`.
+[[nodiscard]] Counterexample model_counterexample(const Violation& found, const History& history);
 
 /// Its sentence alone, which is quicker for a long run.
 [[nodiscard]] std::string model_sentence(const Violation& violation, const History& history);

@@ -1,11 +1,13 @@
 #include "checker/explain/network_story.h"
 
 #include <algorithm>
+#include <cctype>
 #include <map>
 #include <set>
 #include <tuple>
 #include <utility>
 
+#include "checker/explain/failure_slice.h"
 #include "checker/explain/model_counterexample.h"
 #include "checker/judge/failure_cause.h"
 #include "checker/model/table_offer.h"
@@ -17,6 +19,8 @@ namespace {
 // In lines: all distinct messages are shown up to the first number, and otherwise the second.
 constexpr std::size_t kDistinctMessagesMax = 80;
 constexpr std::size_t kSelectedMessages = 50;
+// Where some messages carry the writes of the failure, so many others are shown beside them.
+constexpr std::size_t kOtherMessages = 15;
 
 std::string name_of_node(std::uint32_t node) { return 'n' + std::to_string(node); }
 
@@ -156,7 +160,7 @@ std::vector<MessageLine> distinct_messages(const std::vector<MessageLine>& all) 
 
 /// Messages have one shape if they differ only in digits. This takes the first and the last of each
 /// shape, then their neighbours, and so on, so that numbered heartbeats crowd nothing out.
-std::vector<MessageLine> selected_messages(const std::vector<MessageLine>& all) {
+std::vector<MessageLine> selected_messages(const std::vector<MessageLine>& all, std::size_t most) {
   std::map<MessageKey, std::vector<const MessageLine*>> shapes;
   for (const MessageLine& line : all) {
     std::string shape = line.send->text;
@@ -172,10 +176,77 @@ std::vector<MessageLine> selected_messages(const std::vector<MessageLine>& all) 
   }
   std::vector<MessageLine> lines;
   for (const auto& [rank, line] : ranked) {
-    if (lines.size() < kSelectedMessages) lines.push_back(*line);
+    if (lines.size() < most) lines.push_back(*line);
   }
+  return lines;
+}
+
+bool has_word(std::string_view text, std::string_view word) {
+  const auto is_letter = [text](std::size_t at) {
+    return at < text.size() && std::isalnum(static_cast<unsigned char>(text[at])) != 0;
+  };
+  for (std::size_t at = 0; !word.empty() && (at = text.find(word, at)) != text.npos; ++at) {
+    if (!is_letter(at - 1) && !is_letter(at + word.size())) return true;
+  }
+  return false;
+}
+
+/// What a message shows if it carries a write of `failure`: its value, or else its key.
+std::vector<std::string> marks_of_writes(const std::optional<model::Failure>& failure,
+                                         const History& history) {
+  std::vector<std::string> marks;
+  for (std::size_t i = 0; failure && i < history.api_calls.size(); ++i) {
+    const Invocation& call = history.api_calls[i].invocation;
+    const ApiVerbRow& row = row_of(call.verb);
+    if (!row.writes || !failure->involves(i)) continue;
+    const Datum& mark = call.arguments.at(row.takes_key_and_value() ? 1 : 0);
+    if (mark.is_text()) marks.emplace_back(mark.text());
+  }
+  return marks;
+}
+
+std::vector<MessageLine> messages_that_matter(const std::vector<MessageLine>& all,
+                                              const std::vector<std::string>& marks) {
+  if (all.size() <= kDistinctMessagesMax) return all;
+  std::vector<MessageLine> carriers;
+  std::vector<MessageLine> others;
+  for (const MessageLine& line : all) {
+    const auto is_in_it = [&line](const std::string& mark) {
+      return has_word(line.send->text, mark);
+    };
+    (std::ranges::any_of(marks, is_in_it) ? carriers : others).push_back(line);
+  }
+  std::vector<MessageLine> lines =
+      selected_messages(others, carriers.empty() ? kSelectedMessages : kOtherMessages);
+  for (const MessageLine& line : selected_messages(carriers, kSelectedMessages - lines.size()))
+    lines.push_back(line);
   std::ranges::sort(lines, {}, &MessageLine::event);
   return lines;
+}
+
+/// Of many syncs, a crash is explained by the last start and end on each node before it.
+std::vector<MessageLine> without_early_syncs(std::vector<MessageLine> notes,
+                                             const History& history) {
+  constexpr std::ptrdiff_t kSyncLinesWhole = 8;
+  constexpr int kSyncLinesOfACrash = 2;
+  const auto is_sync = [](const MessageLine& line) {
+    return line.event->kind != NetworkEvent::Kind::kState;
+  };
+  if (std::ranges::count_if(notes, is_sync) <= kSyncLinesWhole) return notes;
+  std::set<const NetworkEvent*> kept;
+  for (const FaultWindow& fault : history.faults) {
+    std::map<std::uint32_t, int> lines_of_node;
+    for (auto line = notes.rbegin(); fault.kind == "crash" && line != notes.rend(); ++line) {
+      const std::uint32_t node = line->event->from;
+      const bool is_struck = fault.target.empty() || has_word(fault.target, name_of_node(node));
+      if (is_sync(*line) && is_struck && line->event->at < fault.start &&
+          lines_of_node[node]++ < kSyncLinesOfACrash)
+        kept.insert(line->event);
+    }
+  }
+  std::erase_if(
+      notes, [&](const MessageLine& line) { return is_sync(line) && !kept.contains(line.event); });
+  return notes;
 }
 
 void add_message_lines(const std::vector<MessageLine>& lines, std::vector<ShownCall>& calls) {
@@ -190,12 +261,15 @@ void add_message_lines(const std::vector<MessageLine>& lines, std::vector<ShownC
 void add_network_faults(const History& history, Position until, std::vector<ShownCall>& calls) {
   for (const NetworkEvent& event : history.network_events) {
     if (!event.is_change() || event.at >= until) continue;
+    const auto fault = std::ranges::find(history.faults, event.at, &FaultWindow::start);
     calls.push_back(
         {.kind = ShownCall::Kind::kFault,
          .text = (event.kind == NetworkEvent::Kind::kFault ? "fault: " : "") + visible(event.text),
          .start = event.at,
          .end = event.at,
-         .ms = event.ms});
+         .ms = event.ms,
+         .bearing = fault == history.faults.end() ? ShownCall::Bearing::kDisturbs
+                                                  : bearing_of(*fault, true)});
   }
   std::ranges::stable_sort(calls, {}, &ShownCall::start);
   for (auto line = calls.begin(); line != calls.end(); ++line) {
@@ -223,15 +297,17 @@ void add_network_faults(const History& history, Position until, std::vector<Show
   calls = std::move(kept);
 }
 
-void add_network_messages(const History& history, Position until, Counterexample& shown) {
+void add_network_messages(const History& history, Position until,
+                          const std::optional<model::Failure>& failure, Counterexample& shown) {
   name_failed_code(history, shown.calls);
-  std::size_t left_out = 0;
-  for (const std::vector<MessageLine>& lines :
-       {distinct_messages(message_lines(history, until)), note_lines(history, until)}) {
-    const bool is_long = lines.size() > kDistinctMessagesMax;
-    if (is_long) left_out += lines.size() - kSelectedMessages;
-    add_message_lines(is_long ? selected_messages(lines) : lines, shown.calls);
-  }
+  const std::vector<MessageLine> all_messages = distinct_messages(message_lines(history, until));
+  const std::vector<MessageLine> all_notes = note_lines(history, until);
+  const auto messages = messages_that_matter(all_messages, marks_of_writes(failure, history));
+  const auto notes = messages_that_matter(without_early_syncs(all_notes, history), {});
+  add_message_lines(messages, shown.calls);
+  add_message_lines(notes, shown.calls);
+  const std::size_t left_out =
+      all_messages.size() + all_notes.size() - messages.size() - notes.size();
   if (left_out == 0) return;
   shown.advice.push_back(std::to_string(left_out) + " lines of messages are left out; " +
                          kMessagesFile + " in the run's folder has them all");

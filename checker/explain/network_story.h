@@ -1,8 +1,10 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "checker/call_failure.h"
 #include "checker/explain/counterexample.h"
 #include "checker/history.h"
 
@@ -13,9 +15,11 @@ namespace causalcheck {
 /// nodes and times, and adds the faults.
 void add_network_faults(const History& history, Position until, std::vector<ShownCall>& calls);
 
-/// Adds each distinct message once, with its count. If they are too many, it keeps the first and
-/// the last ones of each shape, and says so in the advice.
-void add_network_messages(const History& history, Position until, Counterexample& shown);
+/// Adds each distinct message once, with its count. If they are too many, it keeps those that carry
+/// the writes of `failure`, and the first and the last ones of each shape, and says so in the
+/// advice.
+void add_network_messages(const History& history, Position until,
+                          const std::optional<model::Failure>& failure, Counterexample& shown);
 
 /// Every call, fault and message of a run, for kMessagesFile.
 [[nodiscard]] std::string all_messages_text(const History& history);

@@ -9,22 +9,10 @@
 
 #include "checker/model/map_ranges.h"
 #include "checker/model/models.h"
+#include "checker/model/named_keys.h"
 
 namespace causalcheck::model {
 namespace {
-
-bool takes_items(const Invocation& call) {
-  return row_of(call.verb).reach == ApiReach::kKeys && call.arguments.at(0).is_list();
-}
-
-template <class Visit>
-void for_each_named_key(const Invocation& call, const Visit& visit) {
-  if (row_of(call.verb).reach == ApiReach::kKey) visit(call.arguments.at(0));
-  if (!takes_items(call)) return;
-  for (const Datum& item : call.arguments.at(0).items()) {
-    if (item["op"] != "scan") visit(item["op"].is_text() ? item["key"] : key_of_row(item));
-  }
-}
 
 void sort_key_numbers(std::vector<std::uint32_t>& keys) {
   std::ranges::sort(keys);

@@ -15,6 +15,7 @@ causalcheck_add_tests(NAME checker_tests SANITIZED
     races_test.cc
     session_order_test.cc
     replica_rules_test.cc
+    failure_slice_test.cc
     shorthand_test.cc
     snapshot_group.h
     datum_test.cc

@@ -1,0 +1,96 @@
+#include "checker/explain/failure_slice.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <set>
+
+#include "checker/explain/call_text.h"
+#include "checker/model/models.h"
+
+namespace causalcheck {
+namespace {
+
+// In lines. A run in virtual time gets more, since each change of its network is a line.
+constexpr std::size_t kLinesOfAWholeRun = 20;
+constexpr std::size_t kLinesOfASlice = 12;
+constexpr std::size_t kLinesOfOneBearing = 4;
+constexpr std::size_t kTimedLinesOfAWholeRun = 40;
+constexpr std::size_t kTimedLinesOfOneBearing = 10;
+
+class Slice {
+ public:
+  explicit Slice(const std::vector<ShownCall>& calls) : calls_(calls) {}
+
+  /// Adds the last lines for which `fits` holds, until the slice has `size` lines.
+  template <class Fits>
+  void fill_to(std::size_t size, const Fits& fits) {
+    for (std::size_t i = calls_.size(); i-- > 0 && kept_.size() < size;) {
+      if (fits(calls_[i])) kept_.insert(i);
+    }
+  }
+
+  /// Adds the first and the last lines for which `fits` holds, `count` in all. The fault right
+  /// after a write and the one right before the read are the likeliest to have lost it.
+  template <class Fits>
+  void add_both_ends(std::size_t count, const Fits& fits) {
+    std::vector<std::size_t> places;
+    for (std::size_t i = 0; i < calls_.size(); ++i) {
+      if (fits(calls_[i])) places.push_back(i);
+    }
+    for (std::size_t i = 0; i < std::min(count, places.size()); ++i)
+      kept_.insert(places[i % 2 == 0 ? i / 2 : places.size() - 1 - i / 2]);
+  }
+
+  [[nodiscard]] std::size_t size() const { return kept_.size(); }
+  [[nodiscard]] std::vector<ShownCall> lines() const { return excerpt_of(calls_, kept_); }
+
+ private:
+  const std::vector<ShownCall>& calls_;
+  std::set<std::size_t> kept_{};
+};
+
+}  // namespace
+
+std::vector<ShownCall> failure_slice(std::vector<ShownCall> calls) {
+  using enum ShownCall::Bearing;
+  const bool is_timed =
+      std::ranges::any_of(calls, [](const ShownCall& call) { return call.ms.has_value(); });
+  if (calls.size() <= (is_timed ? kTimedLinesOfAWholeRun : kLinesOfAWholeRun)) return calls;
+  const std::size_t size = is_timed ? kTimedLinesOfAWholeRun : kLinesOfASlice;
+  const std::size_t few = is_timed ? kTimedLinesOfOneBearing : kLinesOfOneBearing;
+  const auto is_proof = [](const ShownCall& line) {
+    return line.bearing == kOwed || (line.is_involved && line.bearing != kNone);
+  };
+  const auto first = std::ranges::find_if(calls, [](const ShownCall& line) {
+    return line.bearing == kOwed || (line.is_involved && line.kind != ShownCall::Kind::kGap);
+  });
+  const Position since = first == calls.end() ? kNever : first->start;
+
+  Slice slice(calls);
+  slice.fill_to(calls.size(), is_proof);
+  slice.fill_to(calls.size(), [&](const ShownCall& line) {
+    return &line == calls.data() && line.kind == ShownCall::Kind::kGap;  // the store's options
+  });
+  for (const ShownCall::Bearing bearing : {kMayLoseData, kDisturbs}) {
+    slice.add_both_ends(
+        few, [&](const ShownCall& line) { return line.bearing == bearing && line.end >= since; });
+  }
+  slice.fill_to(slice.size() + few, [](const ShownCall& line) { return line.bearing == kOnKeys; });
+  // A fault before the involved calls may have left the store in the state in which it failed.
+  slice.fill_to(slice.size() + 1, [&](const ShownCall& line) {
+    return line.bearing == kMayLoseData && line.end < since;
+  });
+  slice.fill_to(size / 2,
+                [](const ShownCall& line) { return line.kind == ShownCall::Kind::kFault; });
+  slice.fill_to(size, [](const ShownCall& line) { return line.bearing != kNone; });
+  return slice.lines();
+}
+
+ShownCall::Bearing bearing_of(const FaultWindow& fault, bool hits_involved_call) {
+  using enum ShownCall::Bearing;
+  if (model::restarts_store(fault) || fault.kind == "io-error" || fault.kind == "disk-loss")
+    return kMayLoseData;
+  return fault.call == 0 || hits_involved_call ? kDisturbs : kUnknown;
+}
+
+}  // namespace causalcheck

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <set>
+
+#include "checker/invocation.h"
+
+namespace causalcheck::model {
+
+/// The keys that a failure of a table is about. Its report and its shrinking both look first at the
+/// calls that may reach them.
+class FailureKeys {
+ public:
+  /// `call` is involved in the failure.
+  void add(const Invocation& call);
+
+  /// False only if `call` names its keys, and none of them is one of these.
+  [[nodiscard]] bool may_be_reached_by(const Invocation& call) const;
+
+ private:
+  // A call of many keys is wrong about one that another involved call names alone, if there is one.
+  std::set<Datum> named_alone_{};
+  std::set<Datum> named_together_{};
+};
+
+}  // namespace causalcheck::model
