@@ -8,6 +8,7 @@
 
 #include "harness/shrink/scripts/fewer_long_faults.h"
 #include "harness/workload/plan/long_fault.h"
+#include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
 namespace {
@@ -85,6 +86,46 @@ TEST(SingleLongFaults, OfEachKindComeBeforeMostOfARollingRestart) {
   const std::vector<PlanAndScript> guesses = with_fewer_long_faults(plan, {get});
   EXPECT_EQ(guesses.at(1).plan.faults, std::vector<std::string>{"shutdown"});
   EXPECT_EQ(guesses.at(2).plan.faults, std::vector<std::string>{"pause"});
+}
+
+/// Six crashes, each with a put of "a" and one of "b". The get in the fourth misses the put of the
+/// second.
+PlanAndScript lost_in_the_middle() {
+  PlanAndScript run;
+  set_long_faults(std::vector<LongFault>(6, {.kind = "crash", .in_sequence = true}), run.plan);
+  for (std::uint32_t fault = 0; fault < 6; ++fault) {
+    for (const char* const key : {"a", "b"}) {
+      const bool is_get = fault == 3 && *key == 'a';
+      run.script.push_back(
+          {.verb = Verb::kInvoke,
+           .due_ms = 10,
+           .invocation = is_get ? Invocation{ApiVerb::kGet, {}, Datum::of_list({key})}
+                                : Invocation{ApiVerb::kPut, {}, Datum::of_list({key, "v"})},
+           .is_involved = is_get || (fault == 1 && *key == 'a'),
+           .due_fault = fault});
+    }
+  }
+  run.script = with_all_spans(run.script);
+  return run;
+}
+
+TEST(SliceOfAFailure, EndsWithItsWrongResult) {
+  const auto [plan, script] = lost_in_the_middle();
+  const PlanAndScript start = without_tail(plan, script).value_or(PlanAndScript{});
+  EXPECT_EQ(long_faults_of(start.plan).size(), 4U);
+  EXPECT_EQ(start.script, CallScript(script.begin(), script.begin() + 7));
+  EXPECT_FALSE(without_tail(start.plan, start.script));
+}
+
+TEST(SliceOfAFailure, HasItsKeysAndTheFaultsBetweenItsCalls) {
+  const auto [plan, script] = lost_in_the_middle();
+  const PlanAndScript slice = only_slice(plan, script).value_or(PlanAndScript{});
+  EXPECT_EQ(long_faults_of(slice.plan).size(), 3U);
+  ASSERT_EQ(slice.script.size(), 3U);
+  for (std::uint32_t i = 0; i < 3; ++i) {
+    EXPECT_EQ(slice.script[i].invocation.arguments.at(0), "a");
+    EXPECT_EQ(slice.script[i].due_fault, i);
+  }
 }
 
 TEST(RacingGuesses, IncludeTheRaceOnTheMisreadKeyAlone) {

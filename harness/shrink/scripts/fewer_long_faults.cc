@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "harness/shrink/scripts/guesses.h"
 #include "harness/shrink/scripts/script_edits.h"
 #include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/script_rules.h"
@@ -213,7 +214,41 @@ std::optional<PlanAndScript> stale_read_guess(const Plan& plan, const CallScript
   return with_only({get->due_fault}, plan, as_they_stand(calls));
 }
 
+/// `calls` of `script`, with the long faults that began before the failure. With `from_cause`,
+/// those that were over before its first call go too.
+std::optional<PlanAndScript> with_faults_of_failure(const Plan& plan, const CallScript& script,
+                                                    const CallScript& calls, bool from_cause) {
+  if (!has_fault_sequence(plan) || std::ranges::none_of(script, &ScriptEntry::is_involved))
+    return std::nullopt;
+  const auto count = static_cast<std::uint32_t>(long_faults_of(plan).size());
+  std::uint32_t begun = 0;
+  std::optional<std::uint32_t> first;
+  std::uint32_t end = 0;
+  for (std::size_t i = 0, settle = settle_in(script); i < script.size(); ++i) {
+    const ScriptEntry& entry = script[i];
+    if (entry.due_ms > 0) begun = std::clamp(entry.due_fault + 1, begun, count);
+    if (i == settle || entry.kind == ScriptEntry::Kind::kFinalRead) begun = count;
+    if (!entry.is_involved) continue;
+    // A read with no known cause may miss what any earlier fault has lost.
+    if (!first) first = from_cause && entry.writes() ? std::max(begun, 1U) - 1 : 0;
+    end = begun;
+  }
+  FaultNumbers kept;
+  for (std::uint32_t fault = first.value_or(0); fault < end; ++fault) kept.push_back(fault);
+  PlanAndScript part = with_only(kept, plan, calls);
+  if (kept.size() == count && 10 * part.script.size() > 9 * script.size()) return std::nullopt;
+  return part;
+}
+
 }  // namespace
+
+std::optional<PlanAndScript> without_tail(const Plan& plan, const CallScript& script) {
+  return with_faults_of_failure(plan, script, up_to_failure(script), false);
+}
+
+std::optional<PlanAndScript> only_slice(const Plan& plan, const CallScript& script) {
+  return with_faults_of_failure(plan, script, on_keys_of_failure(script), true);
+}
 
 std::vector<PlanAndScript> with_fewer_long_faults(const Plan& plan, const CallScript& script) {
   if (!has_fault_sequence(plan)) return {};

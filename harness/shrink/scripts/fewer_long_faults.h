@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "harness/workload/plan/plan.h"
@@ -10,6 +11,13 @@ struct PlanAndScript {
   Plan plan{};
   CallScript script{};
 };
+
+/// `plan` without the long faults and calls that come after the failure. None if that saves little,
+/// or if it has no sequence.
+[[nodiscard]] std::optional<PlanAndScript> without_tail(const Plan& plan, const CallScript& script);
+
+/// The same with only the keys of the failure, and the long faults between its calls.
+[[nodiscard]] std::optional<PlanAndScript> only_slice(const Plan& plan, const CallScript& script);
 
 /// Copies with a part of the sequence of long faults in `plan`, the likeliest first: one fault with
 /// one write, one fault, two neighbours, and all but one. The calls that belong to a dropped fault

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "checker/model/failure_keys.h"
 #include "harness/run/record/shaped_value.h"
 #include "harness/shrink/scripts/script_edits.h"
 #include "harness/shrink/scripts/simpler_names.h"
@@ -30,6 +31,7 @@ class Failure {
     for (const ScriptEntry& entry : script) {
       if (!entry.is_involved) continue;
       if (last_ == nullptr || last_->end < entry.end) last_ = &entry;
+      if (entry.is(Verb::kInvoke)) keys_of_table_.add(entry.invocation);
       // A listing of many keys is wrong about one that an involved write has.
       if (entry.steps.size() > 1 && entry.verb != Verb::kTransact) continue;
       for (const ScriptStep& step : entry.steps) keys_.insert(step.key);
@@ -39,6 +41,8 @@ class Failure {
   /// The call that shows the failure; null if none is known.
   [[nodiscard]] const ScriptEntry* last() const { return last_; }
   [[nodiscard]] bool is_on_keys(const ScriptEntry& entry) const {
+    if (entry.is(Verb::kInvoke))
+      return entry.is_involved || keys_of_table_.may_be_reached_by(entry.invocation);
     return keys_.empty() || entry.steps.empty() ||
            std::ranges::any_of(entry.steps,
                                [&](const auto& step) { return keys_.contains(step.key); });
@@ -74,6 +78,7 @@ class Failure {
   const CallScript& script_;
   const ScriptEntry* last_ = nullptr;
   std::set<std::string> keys_{};
+  model::FailureKeys keys_of_table_{};
 };
 
 /// `calls` in sequence, with `fault` before the last read.
@@ -177,6 +182,11 @@ void keep_smallest_first(std::vector<CallScript>& guesses) {
 
 }  // namespace
 
+CallScript on_keys_of_failure(const CallScript& script) {
+  const Failure failure(script);
+  return failure.part([&](const ScriptEntry& e) { return failure.is_on_keys(e) || has_fault(e); });
+}
+
 CallScript up_to_failure(const CallScript& script) {
   return Failure(script).part([](const ScriptEntry&) { return true; });
 }
@@ -212,7 +222,7 @@ std::vector<CallScript> sequential_guesses(const CallScript& script) {
   const auto is_near = [&](const ScriptEntry& e) { return failure.is_on_keys(e) || has_fault(e); };
   guesses.push_back(
       failure.part([&](const ScriptEntry& e) { return is_near(e) && !is_plain_read(e); }));
-  guesses.push_back(failure.part(is_near));
+  guesses.push_back(on_keys_of_failure(script));
   guesses.push_back(failure.part([](const ScriptEntry& e) { return !is_plain_read(e); }));
   guesses.push_back(up_to_failure(script));
   for (CallScript& guess : guesses) guess = in_sequence(std::move(guess));

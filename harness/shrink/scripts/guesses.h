@@ -31,4 +31,7 @@ namespace causalcheck {
 /// Without the calls that begin after the failure, and the final reads of other keys.
 [[nodiscard]] CallScript up_to_failure(const CallScript& script);
 
+/// The same without the calls on other keys, unless they have a fault.
+[[nodiscard]] CallScript on_keys_of_failure(const CallScript& script);
+
 }  // namespace causalcheck

@@ -156,6 +156,7 @@ class ScriptShrinker {
   bool run_on_network(const FailedScript& failed) {
     if (!trials_.attempt(script(), kRoundsOfTheWhole)) return false;
     trials_.attempt(up_to_failure(script()));
+    trials_.attempt(on_keys_of_failure(script()));
     Plan unlimited = trials_.base();
     if (std::exchange(unlimited.network_events_max, 0) != 0) trials_.attempt(unlimited, script());
     drop_kinds_of_fault();
@@ -357,6 +358,12 @@ class ScriptShrinker {
     const auto is_accepted = [this](const PlanAndScript& one) {
       return trials_.attempt(one.plan, one.script);
     };
+    const auto try_part = [&](const std::optional<PlanAndScript>& part) {
+      if (part) is_accepted(*part);
+    };
+    // With its seed the start of a run fails again. In real time it takes minutes, and may pass.
+    if (trials_.is_seeded()) try_part(without_tail(trials_.base(), script()));
+    try_part(only_slice(trials_.base(), script()));
     while (std::ranges::any_of(with_fewer_long_faults(trials_.base(), script()), is_accepted)) {
     }
   }

@@ -84,6 +84,7 @@ class ScriptTrials {
   void begin_with(CallScript script) { script_ = std::move(script); }
   [[nodiscard]] const Plan& base() const { return base_; }
   [[nodiscard]] bool has_failed() const { return best_.has_value(); }
+  [[nodiscard]] bool is_seeded() const { return recurrence_ == Recurrence::kBySeed; }
   [[nodiscard]] bool is_steady() const { return is_seeded() || fails_ >= kSteadyShare * tries_; }
   [[nodiscard]] bool is_spent() const;
   [[nodiscard]] ShrinkLimit limit_reached() const;
@@ -107,7 +108,6 @@ class ScriptTrials {
 
   [[nodiscard]] Plan plan_of(Plan base, CallScript calls) const;
   [[nodiscard]] std::uint32_t rounds_for(const Plan& plan) const;
-  [[nodiscard]] bool is_seeded() const { return recurrence_ == Recurrence::kBySeed; }
   [[nodiscard]] bool repeats() const { return recurrence_ == Recurrence::kAlways; }
   [[nodiscard]] bool are_runs_used() const { return runs_ - runs_of_cause_ >= options_.runs_max; }
   [[nodiscard]] bool must_stop() const;
