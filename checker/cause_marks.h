@@ -8,6 +8,8 @@ namespace causalcheck {
 inline constexpr std::string_view kWithManyKeys = ", many keys";
 /// Ends that of a wrong result that needs faults or a race.
 inline constexpr std::string_view kNotReduced = ", not reduced";
+/// Begins an element of Violation::needed_faults that says which file call an I/O error has met.
+inline constexpr std::string_view kFailedFileCall = "a failed ";
 
 /// Whether a violation with this cause can be told from other bugs of its kind.
 [[nodiscard]] constexpr bool names_one_bug(std::string_view cause) {

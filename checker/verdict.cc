@@ -153,10 +153,33 @@ bool matches_faults(const Violation& violation, const std::vector<std::string>& 
   return fingerprint_with(violation, faults) == digits;
 }
 
+bool is_failed_file_call(const std::string& fault) { return fault.starts_with(kFailedFileCall); }
+
+std::vector<std::string> kinds_among(std::vector<std::string> faults) {
+  std::erase_if(faults, is_failed_file_call);
+  return faults;
+}
+
+/// One mishandled error shows in many ways: as a lost put or a lost delete, at once or after a
+/// restart. The file call that failed tells it from another defect better than any of those.
+std::optional<std::string> fingerprint_of_failed_file_call(const Violation& violation) {
+  if (violation.reason != Reason::kAgainstModel || violation.anomaly.starts_with("error in ") ||
+      !violation.needed_faults ||
+      std::ranges::none_of(*violation.needed_faults, is_failed_file_call))
+    return std::nullopt;
+  std::string list;
+  for (const std::string& fault : *violation.needed_faults) {
+    if (!fault.starts_with("crash") && !fault.starts_with("power-loss")) list += fault + ',';
+  }
+  return fingerprint({to_string(violation.guarantee), "needs", list});
+}
+
 }  // namespace
 
 std::string fingerprint(const Violation& violation) {
-  if (violation.needed_faults) return fingerprint_with(violation, *violation.needed_faults);
+  if (const auto own = fingerprint_of_failed_file_call(violation)) return *own;
+  if (violation.needed_faults)
+    return fingerprint_with(violation, kinds_among(*violation.needed_faults));
   if (violation.cause.empty()) return kind_fingerprint(violation);
   return fingerprint({to_string(violation.guarantee), violation.cause});
 }
@@ -168,7 +191,9 @@ bool has_fingerprint(const Violation& violation, std::string_view digits) {
     cause.remove_suffix(kWithManyKeys.size());
     if (fingerprint({to_string(violation.guarantee), cause}) == digits) return true;
   }
-  if (violation.needed_faults && matches_faults(violation, *violation.needed_faults, 0, digits))
+  if (fingerprint_of_failed_file_call(violation) == digits) return true;
+  if (violation.needed_faults &&
+      matches_faults(violation, kinds_among(*violation.needed_faults), 0, digits))
     return true;
   return (!cause.empty() &&
           fingerprint({to_string(violation.guarantee), violation.cause}) == digits) ||

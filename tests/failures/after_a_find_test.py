@@ -170,6 +170,28 @@ class Known(Failures):
         self.assertRegex(self.fuzz("restart", 0, 30), rf"the line {line[:8]} is broad.*\n  model: get\(.* returned nothing")
         self.assertIn("(needs no fault)", self.fuzz("always", 1, 30))
 
+    def test_an_ignored_error_needs_one_line_however_it_shows(self):
+        self.write("a.js", API + """const fs = require('node:fs');
+        serve(({folder}) => {
+          const file = folder + '/7.log', log = fs.openSync(file, 'a+');
+          const whole = (line) => { try { return [JSON.parse(line)]; } catch { return []; } };
+          const rows = new Map(fs.readFileSync(file, 'utf8').split('\\n').flatMap(whole));
+          const put = (key, value) => {
+            try { fs.appendFileSync(log, '\\n' + JSON.stringify([key, value]) + '\\n'); } catch { if (process.env.BUG === 'write') return; process.exit(1); }
+            try { fs.fsyncSync(log); } catch { if (process.env.BUG === 'sync') return; process.exit(1); }
+            rows.set(key, value);
+          };
+          return {put, delete: (key) => put(key, null), get: (key) => rows.get(key) ?? undefined, close: () => fs.closeSync(log)};
+        }, {folder: true});""")
+        self.write("known", "")
+        command = f"causalcheck fuzz 'exec:node a.js' --seed 3 --runs 6 --jobs 1 --faults io-error --vary none --events 60 --known known --keep-going {FIND_ONLY}"
+        lines = re.findall(r"(?m)^\w{8} \d{4}-.*$", self.sh(command, 1, BUG="write"))
+        self.assertEqual(len(lines), 1, lines)
+        self.assertIn("a failed write of *.log", lines[0])
+        self.write("known", lines[0])
+        self.sh(command, 0, BUG="write")
+        self.assertIn("a failed fsync of *.log", self.sh(command, 1, BUG="sync"))
+
     def test_a_released_line_still_matches(self):
         self.write("a.js", self.STORE)
         self.write("known", "66a8fd56 2999-01-01 a get after a put")

@@ -1,6 +1,7 @@
 #include "harness/shrink/causes/needed_faults.h"
 
 #include <algorithm>
+#include <regex>
 #include <set>
 
 #include "checker/cause_marks.h"
@@ -11,6 +12,26 @@
 #include "harness/store/owns_cluster.h"
 
 namespace causalcheck {
+namespace {
+
+/// "*.log", "MANIFEST": what stays of a file's name from run to run.
+std::string kind_of_file(const std::string& name) {
+  static const std::regex kStablePart(
+      R"(.*(\.[A-Za-z]+)|(tmp).*|([A-Za-z]+)[0-9]*([^A-Za-z0-9].*)?)");
+  std::smatch part;
+  if (!std::regex_match(name, part, kStablePart)) return "a file";
+  return part[1].matched ? '*' + part.str(1) : part.str(2) + part.str(3);
+}
+
+/// "a failed write of *.log", for the first call in the detail of an I/O error.
+std::optional<std::string> failed_file_call(const FaultWindow& fault) {
+  static const std::regex kFirstCall(R"(^(\w+ (of|to) )([^ ]*/)?([^ /]+) (failed with|\w+ only) )");
+  std::smatch call;
+  if (!std::regex_search(fault.detail, call, kFirstCall)) return std::nullopt;
+  return std::string(kFailedFileCall) + call.str(1) + kind_of_file(call.str(4));
+}
+
+}  // namespace
 
 bool can_name_faults(const History& history, Backend& backend) {
   if (history.api_calls.empty()) return false;
@@ -29,6 +50,8 @@ std::optional<std::vector<std::string>> faults_left_in(const History& history) {
       kinds.insert(fault.detail.substr(0, fault.detail.rfind(')') + 1));
     // A slow disk only makes a bug more likely.
     if (has_only_points || !kind || kind == FaultKind::kSlowDisk) continue;
+    if (const auto call = kind == FaultKind::kIoError ? failed_file_call(fault) : std::nullopt)
+      kinds.insert(*call);
     // A write that is not atomic is another bug than one that is not durable.
     const auto is_interrupted = [&fault](const ApiCall& call) {
       return call.reply.is_unknown() && call.start < fault.end && call.end > fault.start;
