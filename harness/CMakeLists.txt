@@ -69,6 +69,7 @@ causalcheck_add_library(
     campaign/gaps.cc campaign/gaps.h
     campaign/unknown_reason.h
     campaign/intermission.h
+    campaign/last_run.cc campaign/last_run.h
     campaign/machine_load.cc campaign/machine_load.h
     campaign/named_test.cc campaign/named_test.h
     campaign/named_test_replay.cc

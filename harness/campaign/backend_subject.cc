@@ -7,6 +7,7 @@
 #include "checker/explain/explain_calls.h"
 #include "harness/campaign/backend_worker.h"
 #include "harness/campaign/campaign_shrink.h"
+#include "harness/campaign/last_run.h"
 #include "harness/campaign/levels/completed_chains.h"
 #include "harness/campaign/node_logs.h"
 #include "harness/campaign/replay/from_files.h"
@@ -15,7 +16,6 @@
 #include "harness/campaign/threads/thread_shares.h"
 #include "harness/report/summary/step_text.h"
 #include "harness/report/summary/workload_notes.h"
-#include "harness/report/timeline_svg.h"
 #include "harness/store/server_logs.h"
 #include "harness/support/files/files.h"
 #include "harness/workload/plan/plan_file.h"
@@ -165,30 +165,10 @@ Attempt<SavedRun> BackendWorker::write_run(const std::string& out, const Plan& p
                                            const HistoryFile& file, const Report& report,
                                            const std::string& command,
                                            const std::vector<SimulatedStep>& steps) {
-  const OwnsFolder* const store = powers_of(*backend_).folder;
-  const FaultTimeline* const faults = runner().fault_timeline();
-  const std::string timeline = faults == nullptr ? "" : timeline_svg(*faults);
-  const auto make = [&](const std::string& folder) {
-    return make_artifact(plan, file, report, options_.grounding,
-                         fmt::format("{}\n{}\n", again_command(options_, folder), command),
-                         timeline, store == nullptr ? Datum() : store->power_losses());
-  };
-  const auto add = [&](const std::string& folder) {
-    std::vector<std::string> problems;
-    const auto note = [&problems](const Attempt<void>& written) {
-      if (!written) problems.push_back(written.error().text);
-    };
-    note(write_run_facts(folder, run_facts(options_.plan.backend, command)));
-    note(write_network_log(folder, runner().network_log()));
-    note(write_steps(folder, steps));
-    if (faults != nullptr) note(write_file_atomically(folder + kTimelineFile, timeline));
-    if (const auto* owner = powers_of(*backend_).servers; owner != nullptr) {
-      note(write_server_logs(folder, owner->server_logs()));
-    }
-    if (store != nullptr) note(store->save_folders(folder));
-    return problems;
-  };
-  return save_run(out, artifact_name(options_.plan.backend, plan_.seed), make, add);
+  return save_last_run(
+      {runner(), *backend_, plan, file, report, options_.grounding, steps}, out,
+      artifact_name(options_.plan.backend, plan_.seed), command,
+      [this](const std::string& folder) { return again_command(options_, folder); });
 }
 
 Result<std::unique_ptr<Worker>> BackendSubject::make_worker(const CampaignOptions& options) {

@@ -48,6 +48,7 @@ configure_file(example_stores.h.in generated/harness/cli/example_stores.h @ONLY)
 causalcheck_add_library(
   NAME print FOR_TESTS
   SOURCES
+    commands/replay/first_folder.cc commands/replay/first_folder.h
     commands/replay/other_answer.cc commands/replay/other_answer.h
     print/campaign_page.cc print/campaign_page.h
     print/campaign_text.cc print/campaign_text.h

@@ -117,7 +117,7 @@ Result<Reply> FaultySession::perform(const Call& call, Time deadline) {
   Result<Reply> reply = faults_.exchange(
       client_, call.is_commit() ? FaultSite::kCommit : FaultSite::kRead, deadline, request);
   faults_.end_request(reply.has_value() && (reply->invoked == nullptr || reply->invoked->is_ok()));
-  if (driver != nullptr) driver->note_return(start, reply.has_error());
+  if (driver != nullptr) driver->note_return(info_.id, start, reply.has_error());
   return reply;
 }
 

@@ -229,6 +229,7 @@ void LongFaultDriver::end_fault() {
       kFaultsOfVirtualTime |
       FaultSet{FaultKind::kPowerLoss, FaultKind::kIoError, FaultKind::kShutdown};
   const std::string losses = kDescribed.contains(kind) ? power_.last_losses() : "";
+  timeline_.faults[open.fault].losses = losses;
   recorder_.describe_fault(
       open.window, fmt::format("for {:.1f} s{}{}{}", std::chrono::duration<double>(length).count(),
                                open.leader && nodes_.size() > 1
@@ -376,6 +377,15 @@ void LongFaultDriver::await(std::uint32_t due_fault, std::uint32_t due_ms, bool 
   });
   if (due_ms < kDueAtEffect || has_given_up() || began_at_.size() <= due_fault) return;
   runtime.sleep_until(began_at_[due_fault] + std::chrono::milliseconds(due_ms - kDueAtEffect));
+}
+
+void LongFaultDriver::note_return(ClientId client, Time start, bool has_failed) {
+  const std::vector<ApiCall>& calls = recorder_.history().api_calls;
+  const auto own = std::ranges::find(calls.rbegin(), calls.rend(), client, &ApiCall::client);
+  timeline_.calls.push_back(
+      {start, scheduler_.now(), has_failed, own == calls.rend() ? 0 : own->start});
+  if (threads_ != nullptr) timeline_.steady_origin = threads_->steady_origin();
+  if (!has_failed) ++answers_;
 }
 
 void LongFaultDriver::note_call(Position call) {

@@ -56,11 +56,8 @@ class LongFaultDriver {
   void back_off(Runtime& runtime);
   /// Notes when the call that starts at `call` was made.
   void note_call(Position call);
-  /// A call that was made at `start` has returned.
-  void note_return(Time start, bool has_failed) {
-    timeline_.calls.push_back({start, scheduler_.now(), has_failed});
-    if (!has_failed) ++answers_;
-  }
+  /// The call that `client` made at `start` has returned.
+  void note_return(ClientId client, Time start, bool has_failed);
   /// A call gives up early during the fault, so that its client can go on at another node.
   [[nodiscard]] Time shorten(Time deadline) const;
   /// The longest that `shorten` lets a call take.

@@ -1,5 +1,6 @@
 causalcheck_add_python_test(cluster/cluster_file_test.py)
 causalcheck_add_python_test(cluster/deviations_test.py)
+causalcheck_add_python_test(cluster/evidence_of_servers_test.py)
 causalcheck_add_python_test(cluster/foreign_data_test.py)
 causalcheck_add_python_test(cluster/long_faults_test.py)
 causalcheck_add_python_test(cluster/no_harm_test.py)

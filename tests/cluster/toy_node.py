@@ -4,6 +4,7 @@ With GAPS it sends numbered datagrams to its peers, and notes in that file from 
 """
 
 import contextlib
+import ctypes
 import itertools
 import json
 import os
@@ -20,6 +21,8 @@ bug, path = os.environ.get("TOY"), data + "/log"
 after_restart, started = bug if os.path.exists(path) else None, time.monotonic()
 if after_restart == "stale-lock" or os.path.exists(data + "/missed"):
     sys.exit("the folder is locked")
+if bug == "needs-aio" and ctypes.CDLL(None).syscall({"x86_64": 206}.get(os.uname().machine, 0), 1, ctypes.byref(ctypes.c_long())) < 0:
+    sys.exit("no asynchronous I/O")
 if after_restart == "never-listens":
     threading.Event().wait()
 log = open(path, "a+")

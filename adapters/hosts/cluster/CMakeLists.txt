@@ -11,6 +11,7 @@ causalcheck_add_adapter(
     cluster_outages.cc
     cluster_probe.cc cluster_probe.h
     guest_messages.cc guest_messages.h
+    merged_log_text.cc merged_log_text.h
     named_inputs.cc named_inputs.h
     namespace_network.cc namespace_network.h
     plain_path.cc plain_path.h

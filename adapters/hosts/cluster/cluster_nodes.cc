@@ -64,6 +64,10 @@ bool file_holds_text(const std::filesystem::path& file, std::string_view text) {
   return bytes.find(text) != std::string::npos;
 }
 
+constexpr const char* kAsyncIoAdvice =
+    "\nthe server asked for io_uring or kernel AIO, and CausalCheck refused that, since faults of "
+    "disks cannot see such I/O; use --faults crash, or the server's other kind of I/O";
+
 using WaitsOfThreads = std::map<pid_t, std::chrono::nanoseconds>;
 
 /// For how long each thread of `processes` has stood in a run queue.
@@ -140,7 +144,11 @@ Result<std::unique_ptr<ClusterNodes>> ClusterNodes::start(const ClusterFile& fil
   for (std::size_t i = 0; i < places.size() && done.has_value(); ++i) done = nodes->launch(i);
   for (std::size_t i = 0; i < places.size() && done.has_value(); ++i) done = nodes->await_port(i);
   if (done.has_value() && !file.init.empty()) done = nodes->run_until_done("init", file.init, {});
-  if (done.has_error()) return done.error();
+  if (done.has_error()) {
+    const bool has_refused =
+        std::ranges::any_of(nodes->data_, &WatchedFolder::has_refused_async_io);
+    return Error(done.error().code, done.error().text + (has_refused ? kAsyncIoAdvice : ""));
+  }
   // A real cluster was set up long before it loses its power.
   for (std::size_t i = 0; watched && !file.init.empty() && i < file.nodes; ++i)
     nodes->data(i).sync();

@@ -10,7 +10,6 @@
 #include <mutex>
 
 #include "adapters/hosts/virtual_time/kept_inputs.h"
-#include "adapters/hosts/virtual_time/requests.h"
 #include "harness/formats/json/json_text.h"
 #include "harness/run/fresh_name.h"
 #include "harness/run/inconclusive.h"
@@ -47,8 +46,13 @@ std::string why_not_simulated(const virtual_time::SimulatorOutcome& outcome,
 std::string deviations_text(const virtual_time::SimulatorOutcome& outcome,
                             const std::string& advice) {
   if (outcome.deviations.empty()) return {};
-  return fmt::format("that may be the fault of virtual time: {}; {}",
-                     fmt::join(outcome.deviations, "; "), advice);
+  // The default faults of real time switch these off too.
+  const bool needs_async_io = std::ranges::any_of(outcome.deviations, [](const std::string& one) {
+    return one.find("io_uring") != std::string::npos || one.find("AIO") != std::string::npos;
+  });
+  return fmt::format("that may be the fault of virtual time: {}; {}{}",
+                     fmt::join(outcome.deviations, "; "), advice,
+                     needs_async_io ? " --faults crash" : "");
 }
 
 /// The folder is resolved, so that it does not matter from where the user has named it.
@@ -121,6 +125,7 @@ RemoteRun SimulatedCluster::run(const Plan& plan, const RunnerOptions& options,
       simulate_cluster(file(), path_, named_, std::move(request), plan.seed, goes_on);
   outcome_ = std::move(done.outcome);
   logs_.clear();
+  lines_of_history_.clear();
   RemoteRun run;
   const std::string advice = real_time_advice(file(), path_);
   if (!done.reply && is_late()) {
@@ -135,6 +140,7 @@ RemoteRun SimulatedCluster::run(const Plan& plan, const RunnerOptions& options,
   } else {
     run = std::move(done.reply->run);
     logs_ = std::move(done.reply->logs);
+    lines_of_history_ = lines_of_history(run);
     for (const std::string& secret : done.reply->secrets) learn_secret(secret);
     const auto note_of = [this](std::uint64_t digest) {
       return fmt::format(R"({{"note":"virtual-time","digest":"{:016x}","ms":{}}})", digest,
@@ -164,33 +170,15 @@ SimulationInputs SimulatedCluster::inputs() const {
   return simulation_inputs(file(), virtual_time::kept_variables(named_.variables), outcome_.files);
 }
 
-std::string SimulatedCluster::merged_log() const {
-  const std::vector<NodePlace> places = places_of(file());
-  // Prefixes and the lines of other hosts would hide a secret of several lines.
-  std::map<int, std::vector<std::string>> lines_of_host;
-  for (const virtual_time::LogLine& line : outcome_.log)
-    lines_of_host[line.host].push_back(line.text);
-  for (auto& [host, lines] : lines_of_host) lines = scrub_across_lines(lines);
-  std::map<int, std::size_t> lines_done;
-  std::string text;
-  for (const virtual_time::LogLine& line : outcome_.log) {
-    const auto node = static_cast<std::size_t>(line.host - 1);
-    const std::string name = line.host == virtual_time::kHarnessHost ? "FAULT"
-                             : node < places.size()                  ? places[node].name
-                                                                     : "client";
-    text += fmt::format("{:11.6f} {:<6} {}\n", static_cast<double>(line.nanoseconds) / 1e9, name,
-                        lines_of_host[line.host][lines_done[line.host]++]);
-  }
-  return text;
-}
-
 std::vector<ServerLog> SimulatedCluster::server_logs() const {
   std::vector<ServerLog> logs;
   for (const GuestReply::Log& log : logs_)
     logs.push_back({log.name, log.start_command, {}, log.text, log.is_of_adapter});
   if (logs.empty()) return logs;
-  logs.push_back(
-      {"merged", "all logs and long faults, with seconds of virtual time", {}, merged_log()});
+  logs.push_back({"merged",
+                  "all logs, calls and long faults, with seconds of virtual time",
+                  {},
+                  merged_log_text(lines_of_history_, outcome_.log, places_of(file()))});
   logs.push_back({kInputsName, "hashes of what the run depends on", {}, inputs_to_text(inputs())});
   return logs;
 }

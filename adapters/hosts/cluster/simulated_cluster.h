@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "adapters/hosts/cluster/cluster_backend.h"
+#include "adapters/hosts/cluster/merged_log_text.h"
 #include "adapters/hosts/cluster/named_inputs.h"
 #include "adapters/hosts/cluster/simulation_inputs.h"
 #include "adapters/hosts/cluster/simulator_process.h"
@@ -49,12 +50,12 @@ class SimulatedCluster final : public ClusterBackend, public RunsRemotely {
   SimulatedCluster(const ClusterFile& file, std::string path, NamedInputs named, ClusterFacts facts)
       : ClusterBackend(file, std::move(facts)), path_(std::move(path)), named_(std::move(named)) {}
   [[nodiscard]] SimulationInputs inputs() const;
-  [[nodiscard]] std::string merged_log() const;
 
   const std::string path_;
   const NamedInputs named_;
   virtual_time::SimulatorOutcome outcome_{};  // of the last run
   std::vector<GuestReply::Log> logs_{};
+  std::vector<MergedLine> lines_of_history_{};
   std::vector<std::string> saved_notes_{};
   std::optional<std::chrono::steady_clock::time_point> deadline_{};
 };

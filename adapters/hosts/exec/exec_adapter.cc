@@ -17,16 +17,10 @@ namespace fs = std::filesystem;
 // A file of the command that is not where it is looked for: what happens to a replay that is
 // started in another folder than its campaign was.
 std::string missing_file_hint(const std::string& command) {
-  std::istringstream words(command);
-  std::string word;
-  for (bool first = true; words >> word; first = false) {
-    const bool names_file =
-        word.find('/') != std::string::npos || (!first && word.find('.') != std::string::npos);
-    const bool plain =
-        word.front() != '-' && word.find_first_of("'\"$~*=<>|&;(") == std::string::npos;
+  for (const std::string& file : relative_files_in(command)) {
     std::error_code error;
-    if (!names_file || !plain || fs::path(word).is_absolute() || fs::exists(word, error)) continue;
-    return "; " + word + " is not in " + fs::current_path(error).string() +
+    if (fs::exists(file, error)) continue;
+    return "; " + file + " is not in " + fs::current_path(error).string() +
            ", the folder that causalcheck was started in: go to the folder of the first run, or "
            "name the file by an absolute path";
   }
@@ -34,6 +28,20 @@ std::string missing_file_hint(const std::string& command) {
 }
 
 }  // namespace
+
+std::vector<std::string> relative_files_in(const std::string& command) {
+  std::vector<std::string> files;
+  std::istringstream words(command);
+  std::string word;
+  for (bool first = true; words >> word; first = false) {
+    const bool names_file =
+        word.find('/') != std::string::npos || (!first && word.find('.') != std::string::npos);
+    const bool plain =
+        word.front() != '-' && word.find_first_of("'\"$~*=<>|&;(") == std::string::npos;
+    if (names_file && plain && fs::path(word).is_relative()) files.push_back(word);
+  }
+  return files;
+}
 
 const AdapterKind& exec_adapter() {
   static const AdapterKind kKind = {

@@ -1,16 +1,19 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdint>
+#include <filesystem>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <set>
 #include <string>
+#include <system_error>
 #include <utility>
 
 #include "checker/explain.h"
 #include "checker/explain/counterexample.h"
 #include "checker/visible.h"
+#include "harness/campaign/last_run.h"
 #include "harness/campaign/replay/debugging.h"
 #include "harness/campaign/replay/recorded.h"
 #include "harness/campaign/replay/replay_pass.h"
@@ -18,6 +21,7 @@
 #include "harness/campaign/replay/store_output.h"
 #include "harness/campaign/replay/varied_replays.h"
 #include "harness/cli/commands/commands.h"
+#include "harness/cli/commands/replay/first_folder.h"
 #include "harness/cli/documents/commands.h"
 #include "harness/cli/interrupt.h"
 #include "harness/cli/options/backend_of.h"
@@ -44,6 +48,7 @@
 #include "harness/store/reports_crashes.h"
 #include "harness/store/server_logs.h"
 #include "harness/store/speaks_exec.h"
+#include "harness/support/files/out_folder.h"
 #include "harness/support/secrets.h"
 #include "harness/workload/plan/script_rules.h"
 
@@ -53,6 +58,7 @@ namespace {
 struct ReplayArguments {
   std::string path{};
   std::string backend{};  // empty: the recorded one
+  std::string out{};      // empty: kDefaultReplayOut, and only where servers have logs
   JudgingWords words{};
   LimitWords limits{};
   std::vector<std::string> environment{};
@@ -147,7 +153,32 @@ bool always_failed(const Recorded& recorded, const std::string& path) {
          plan.faults.empty() && then && then->tries > 0 && then->fails == then->tries;
 }
 
-ExitCode run_replay(const ReplayArguments& a) {
+/// Enters the folder from which the recorded `backend` finds its files, if that is another one.
+/// `saved` and `out` are changed so that they still lead to the same places.
+void enter_folder_of_first_run(const std::string& backend, std::string& saved, std::string& out) {
+  namespace fs = std::filesystem;
+  const std::optional<fs::path> folder = folder_of_first_run(backend, saved);
+  if (!folder) return;
+  saved = fs::absolute(saved);
+  out = fs::absolute(out);
+  std::error_code closed;  // the backend then says which file it lacks
+  fs::current_path(*folder, closed);
+  if (!closed)
+    complain("the backend's files are in " + visible(folder->string()) + ", so it runs there");
+}
+
+/// Saves `run` below `out`, and returns its folder. What cannot be saved is said, and changes no
+/// verdict.
+std::string keep_evidence(const LastRun& run, const std::string& out, const std::string& replayed) {
+  const Attempt<SavedRun> saved =
+      save_last_run(run, out, artifact_name(run.plan.backend, run.plan.seed),
+                    replay_command(replayed), &replay_command);
+  for (const std::string& problem : saved ? saved->problems : std::vector{saved.error().text})
+    complain("the replay was not saved whole: " + problem + "; --out names another folder");
+  return saved ? saved->folder : "";
+}
+
+ExitCode run_replay(ReplayArguments a) {
   const Attempt<Judging> judging = understand(a.words);
   if (!judging) return refuse(judging.error().text);
   const Attempt<RunLimits> limits = parse_limits(a.limits);
@@ -160,6 +191,8 @@ ExitCode run_replay(const ReplayArguments& a) {
       set_environment(a.environment, recorded->plan.environment);
   if (!environment) return refuse(environment.error().text);
   const std::string spec = a.backend.empty() ? hide_secrets(recorded->plan.backend) : a.backend;
+  std::string out = a.out.empty() ? kDefaultReplayOut : a.out;
+  if (a.backend.empty()) enter_folder_of_first_run(spec, a.path, out);
   adapter_is_debugged = a.debug;
   Result<std::unique_ptr<Backend>> backend = backend_of(spec);
   if (!backend) {
@@ -213,6 +246,13 @@ ExitCode run_replay(const ReplayArguments& a) {
     const Plan plan = runner.explicit_plan(ran);
     History history = runner.history();
     auto logs = owner == nullptr ? std::vector<ServerLog>() : owner->server_logs();
+    const bool is_wanted = !a.out.empty() || !std::ranges::all_of(logs, &ServerLog::is_of_adapter);
+    if (is_wanted && (!has_passed || tally.tries + 1 >= times)) {
+      tally.folder = keep_evidence(
+          {runner, store, plan, runner.history_file(ran), report, options.grounding,
+           simulation == nullptr ? std::vector<SimulatedStep>() : simulation->steps()},
+          out, a.path);
+    }
     const ReportsCrashes* const reporter = powers_of(store).reports_crashes;
     const bool has_exited =
         reporter != nullptr &&
@@ -331,6 +371,11 @@ void add_replay(CLI::App& program, Action& action) {
       ->type_name("NAME[=VALUE]")
       ->allow_extra_args(false)
       ->take_all();
+  command
+      ->add_option("--out", a->out,
+                   "Save the logs, history and page of the replay below this directory. Without it "
+                   "only a replay on servers is saved, in causalcheck-replay")
+      ->type_name("DIR");
   add_disposable_flag(*command);
   command->add_flag("--debug", a->debug,
                     "Replay once without timeouts, and lend the terminal to the adapter, so that "

@@ -55,9 +55,11 @@ std::string_view grade(const ReplayTally& tally) {
 }
 
 std::string replay_to_text(const ReplayTally& t) {
+  const std::string saved =
+      t.folder.empty() ? "" : "  its logs, history and page are in " + visible(t.folder) + '\n';
   if (t.against == Against::kNothing) {
-    return fmt::format("replayed {} time(s); there is no recorded history to compare with{}{}\n",
-                       t.tries, t.cut_short.empty() ? "" : "; ", t.cut_short);
+    return fmt::format("replayed {} time(s); there is no recorded history to compare with{}{}\n{}",
+                       t.tries, t.cut_short.empty() ? "" : "; ", t.cut_short, saved);
   }
   std::string text = "replay: " + compared(t);
   if (t.other_violation > 0) {
@@ -82,7 +84,7 @@ std::string replay_to_text(const ReplayTally& t) {
   if (t.other_answer) {
     text += "  the first response that differed: " + t.other_answer->sentence() + '\n';
   }
-  return text;
+  return text + saved;
 }
 
 std::string why_missed(std::uint32_t tries, std::string_view backend, bool chance) {
@@ -112,6 +114,7 @@ std::string replay_to_json(nlohmann::ordered_json report, const ReplayTally& tal
     replay["steps"] = tally.turns;
     replay["out_of_order"] = tally.turns_early;
   }
+  if (!tally.folder.empty()) replay["folder"] = tally.folder;
   replay["passed"] = tally.problem.empty() && tally.cut_short.empty() && tally.same_violation == 0;
   if (!tally.problem.empty()) replay["problem"] = tally.problem;
   report["replay"] = std::move(replay);

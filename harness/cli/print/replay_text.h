@@ -38,6 +38,7 @@ struct ReplayTally {
   /// Of seeded threads whose history differs: as RunsRemotely::changes_since.
   std::optional<std::vector<std::string>> changes{};
   std::uint32_t other_schedules = 0;  // under which they have passed too
+  std::string folder{};  // with the evidence of the run that is shown; empty: none was saved
 
   /// Something broke in what was recorded, and nothing does any more: that is no proof of anything.
   [[nodiscard]] bool is_missed() const {

@@ -525,6 +525,7 @@ void ThreadsScheduler::enter(const BackendCall& call) { impl_->enter(call); }
 void ThreadsScheduler::leave(CallKind) { impl_->leave(); }
 std::uint64_t ThreadsScheduler::steps() const { return impl_->steps(); }
 Time ThreadsScheduler::now() const { return impl_->now(); }
+Time ThreadsScheduler::steady_origin() const { return impl_->steady_origin(); }
 std::string ThreadsScheduler::status() const { return impl_->status(); }
 Time ThreadsScheduler::excused() const { return impl_->excused(); }
 

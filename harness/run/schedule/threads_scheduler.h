@@ -89,6 +89,8 @@ class ThreadsScheduler final : public Scheduler {
   /// Calls of the backend.
   [[nodiscard]] std::uint64_t steps() const override;
   [[nodiscard]] Time now() const override;
+  /// What the steady clock showed when `now` was 0.
+  [[nodiscard]] Time steady_origin() const;
   [[nodiscard]] std::string status() const override;
   /// For how long of the run the harness was at work on servers. From any thread.
   [[nodiscard]] Time excused() const;

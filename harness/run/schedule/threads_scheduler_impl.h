@@ -55,6 +55,7 @@ class ThreadsScheduler::Impl {
 
   [[nodiscard]] std::uint64_t steps() const { return steps_.load(std::memory_order_relaxed); }
   [[nodiscard]] Time now() const;
+  [[nodiscard]] Time steady_origin() const { return began_.time_since_epoch(); }
   [[nodiscard]] std::string status() const;
   [[nodiscard]] Time excused() const { return excused_.load(); }
   /// True when a thread is left behind: this object must live on.
