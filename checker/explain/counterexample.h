@@ -17,7 +17,8 @@ struct ShownCall {
   /// What a line may have to do with the failure. A long run is folded by that.
   enum class Bearing : std::uint8_t {
     kOwed,         // the last acknowledged write to the failure's keys
-    kMayLoseData,  // a fault of a process or a disk, a reopening or maintenance
+    kMayLoseData,  // a fault of a process or a disk
+    kRewrites,     // a reopening or maintenance
     kDisturbs,     // another fault that lasts or meets an involved call, or the end of all faults
     kOnKeys,       // a write that may reach the failure's keys, or a move of one of its clients
     kUnknown,

@@ -71,9 +71,10 @@ std::vector<ShownCall> failure_slice(std::vector<ShownCall> calls) {
   slice.fill_to(calls.size(), [&](const ShownCall& line) {
     return &line == calls.data() && line.kind == ShownCall::Kind::kGap;  // the store's options
   });
-  for (const ShownCall::Bearing bearing : {kMayLoseData, kDisturbs}) {
-    slice.add_both_ends(
-        few, [&](const ShownCall& line) { return line.bearing == bearing && line.end >= since; });
+  for (const ShownCall::Bearing bearing : {kMayLoseData, kDisturbs, kRewrites}) {
+    slice.add_both_ends(bearing == kRewrites ? 2 : few, [&](const ShownCall& line) {
+      return line.bearing == bearing && line.end >= since;
+    });
   }
   slice.fill_to(slice.size() + few, [](const ShownCall& line) { return line.bearing == kOnKeys; });
   // A fault before the involved calls may have left the store in the state in which it failed.

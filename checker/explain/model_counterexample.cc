@@ -237,12 +237,8 @@ class CallBearings {
       clients_.insert(call.client);
       starts_.insert(call.start);
     }
-    // The model blames the latest write, even if that has no known outcome.
-    const std::optional<std::size_t> cause = failure ? failure->mismatch.cause : std::nullopt;
-    if (!cause || history.api_calls[*cause].reply.is_ok()) return;
-    for (const ApiCall& call : std::span(history.api_calls).first(failure->call)) {
-      if (call.reply.is_ok() && writes_keys(call)) owed_ = call.start;
-    }
+    if (const auto owed = failure ? model::owed_write(*failure, history) : std::nullopt)
+      owed_ = history.api_calls[*owed].start;
   }
 
   [[nodiscard]] ShownCall::Bearing of(const ApiCall& call) const {
@@ -250,10 +246,13 @@ class CallBearings {
     const ApiVerb verb = call.invocation.verb;
     if (starts_.empty() || starts_.contains(call.start)) return kUnknown;
     if (call.start == owed_) return kOwed;
-    if (verb == ApiVerb::kReopen || verb == ApiVerb::kMaintain) return kMayLoseData;
+    if (verb == ApiVerb::kReopen || verb == ApiVerb::kMaintain)
+      return call.reply.is_ok() ? kRewrites : kNone;
     if (verb == ApiVerb::kSettle) return kDisturbs;
     if (verb == ApiVerb::kReconnect) return clients_.contains(call.client) ? kOnKeys : kNone;
-    if (writes_keys(call) && call.reply.status != ApiReply::Status::kRejected) return kOnKeys;
+    if (row_of(verb).writes && call.reply.status != ApiReply::Status::kRejected &&
+        keys_.may_be_reached_by(call.invocation))
+      return kOnKeys;
     return call.reply.is_ok() && verb != ApiVerb::kSync ? kUnknown : kNone;
   }
   [[nodiscard]] ShownCall::Bearing of(const FaultWindow& fault) const {
@@ -261,10 +260,6 @@ class CallBearings {
   }
 
  private:
-  [[nodiscard]] bool writes_keys(const ApiCall& call) const {
-    return row_of(call.invocation.verb).writes && keys_.may_be_reached_by(call.invocation);
-  }
-
   model::FailureKeys keys_{};
   std::optional<Position> owed_{};
   std::set<ClientId> clients_{};

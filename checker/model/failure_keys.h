@@ -1,8 +1,11 @@
 #pragma once
 
+#include <cstddef>
+#include <optional>
 #include <set>
 
-#include "checker/invocation.h"
+#include "checker/call_failure.h"
+#include "checker/history.h"
 
 namespace causalcheck::model {
 
@@ -21,5 +24,9 @@ class FailureKeys {
   std::set<Datum> named_alone_{};
   std::set<Datum> named_together_{};
 };
+
+/// The model blames the latest write, even if that has no known outcome. This is then the last
+/// acknowledged write to the keys of `failure`, which the store did owe.
+[[nodiscard]] std::optional<std::size_t> owed_write(const Failure& failure, const History& history);
 
 }  // namespace causalcheck::model

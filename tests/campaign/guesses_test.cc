@@ -128,6 +128,20 @@ TEST(SliceOfAFailure, HasItsKeysAndTheFaultsBetweenItsCalls) {
   }
 }
 
+TEST(SliceOfAFailure, IsTriedWithItsWritesBeforeOneRestart) {
+  const auto [plan, script] = lost_in_the_middle();
+  const std::vector<PlanAndScript> slices = calm_slices(plan, script);
+  ASSERT_EQ(slices.size(), 2U);
+  for (const auto& [one, calls] : slices) {
+    EXPECT_EQ(long_faults_of(one).size(), 1U);
+    EXPECT_EQ(calls.front().due_ms, 0U);
+    EXPECT_EQ(calls.back().invocation.verb, ApiVerb::kGet);
+    EXPECT_EQ(calls.back().due_fault, 1U);  // after the only one
+  }
+  EXPECT_EQ(slices[0].script.size(), 2U);  // the two puts of "a" are alike
+  EXPECT_EQ(slices[1].script.size(), 4U);
+}
+
 TEST(RacingGuesses, IncludeTheRaceOnTheMisreadKeyAlone) {
   CallScript script;
   const auto add = [&](const std::string& client, Verb verb, const std::string& key, Position start,

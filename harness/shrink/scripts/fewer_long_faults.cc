@@ -111,15 +111,19 @@ CallScript with_final_read(ScriptEntry put, const CallScript& script) {
   return as_they_stand({put, {.verb = Verb::kInvoke, .invocation = {ApiVerb::kSettle}}, read});
 }
 
-/// Such a `guess` of a table with a plain get, on a new connection and once its one fault is over.
-/// A final read would wait for a lost write until its time is up.
-PlanAndScript without_settling(PlanAndScript guess) {
-  ScriptEntry read = guess.script.back();
+/// `read` on a new connection, once the only long fault of its plan is over.
+ScriptEntry after_only_fault(ScriptEntry read) {
   read.reconnects = true;
   // At a fixed time it would meet a node that restarts slowly.
   read.due_ms = kDueAtTrigger;
-  read.due_fault = 1;  // one past the only fault: when that is over
-  guess.script = as_they_stand({guess.script.front(), read});
+  read.due_fault = 1;  // one past the only fault
+  return read;
+}
+
+/// Such a `guess` of a table with a plain get, on a new connection and once its one fault is over.
+/// A final read would wait for a lost write until its time is up.
+PlanAndScript without_settling(PlanAndScript guess) {
+  guess.script = as_they_stand({guess.script.front(), after_only_fault(guess.script.back())});
   return guess;
 }
 
@@ -214,40 +218,104 @@ std::optional<PlanAndScript> stale_read_guess(const Plan& plan, const CallScript
   return with_only({get->due_fault}, plan, as_they_stand(calls));
 }
 
-/// `calls` of `script`, with the long faults that began before the failure. With `from_cause`,
-/// those that were over before its first call go too.
-std::optional<PlanAndScript> with_faults_of_failure(const Plan& plan, const CallScript& script,
-                                                    const CallScript& calls, bool from_cause) {
-  if (!has_fault_sequence(plan) || std::ranges::none_of(script, &ScriptEntry::is_involved))
-    return std::nullopt;
+/// The long faults between the calls of the failure, from the first to behind the last. The first
+/// may have been over when those calls began.
+std::pair<std::uint32_t, std::uint32_t> faults_of_failure(const Plan& plan,
+                                                          const CallScript& script) {
   const auto count = static_cast<std::uint32_t>(long_faults_of(plan).size());
   std::uint32_t begun = 0;
   std::optional<std::uint32_t> first;
-  std::uint32_t end = 0;
+  std::uint32_t end = count;
   for (std::size_t i = 0, settle = settle_in(script); i < script.size(); ++i) {
     const ScriptEntry& entry = script[i];
     if (entry.due_ms > 0) begun = std::clamp(entry.due_fault + 1, begun, count);
     if (i == settle || entry.kind == ScriptEntry::Kind::kFinalRead) begun = count;
     if (!entry.is_involved) continue;
     // A read with no known cause may miss what any earlier fault has lost.
-    if (!first) first = from_cause && entry.writes() ? std::max(begun, 1U) - 1 : 0;
+    if (!first) first = entry.writes() ? std::max(begun, 1U) - 1 : 0;
     end = begun;
   }
+  return {first.value_or(0), end};
+}
+
+/// `calls` of `script` with the long faults from `first` up to `end`. None if that saves little.
+std::optional<PlanAndScript> with_range(const Plan& plan, const CallScript& script,
+                                        const CallScript& calls, std::uint32_t first,
+                                        std::uint32_t end) {
+  if (!has_fault_sequence(plan)) return std::nullopt;
   FaultNumbers kept;
-  for (std::uint32_t fault = first.value_or(0); fault < end; ++fault) kept.push_back(fault);
+  for (std::uint32_t fault = first; fault < end; ++fault) kept.push_back(fault);
   PlanAndScript part = with_only(kept, plan, calls);
-  if (kept.size() == count && 10 * part.script.size() > 9 * script.size()) return std::nullopt;
+  if (kept.size() == long_faults_of(plan).size() && 10 * part.script.size() > 9 * script.size())
+    return std::nullopt;
   return part;
+}
+
+/// Without its client, its time and its faults.
+ScriptEntry bare_call(const ScriptEntry& entry) {
+  return {.verb = Verb::kInvoke, .invocation = entry.invocation, .is_involved = entry.is_involved};
+}
+
+/// The last writes up to the first involved one, and the maintenance from there until `fault`.
+CallScript calm_writes(const CallScript& script, std::uint32_t fault) {
+  constexpr std::ptrdiff_t kCallsMax = 32;
+  CallScript calls;
+  bool is_after_write = false;
+  for (const ScriptEntry& entry : script) {
+    const bool is_in_fault =
+        std::pair(entry.due_fault, entry.due_ms) > std::pair(fault, kDueAtTrigger);
+    if (is_after_write && (is_in_fault || entry.invocation.verb == ApiVerb::kSettle)) break;
+    const ApiVerbRow& row = row_of(entry.invocation.verb);
+    const bool changes = row.group == ApiGroup::kUpkeep || (row.writes && !is_after_write);
+    const bool repeats = !calls.empty() && calls.back().invocation == entry.invocation;
+    if (entry.is(Verb::kInvoke) && changes && !repeats && !entry.invocation.on.is_number())
+      calls.push_back(bare_call(entry));
+    is_after_write = is_after_write || entry.is_involved;
+  }
+  calls.erase(calls.begin(), calls.end() - std::min(std::ssize(calls), kCallsMax));
+  return calls;
 }
 
 }  // namespace
 
 std::optional<PlanAndScript> without_tail(const Plan& plan, const CallScript& script) {
-  return with_faults_of_failure(plan, script, up_to_failure(script), false);
+  return with_range(plan, script, up_to_failure(script), 0, faults_of_failure(plan, script).second);
+}
+
+std::vector<PlanAndScript> calm_slices(const Plan& plan, const CallScript& script) {
+  using enum FaultKind;
+  constexpr FaultSet kRestarts{kCrash, kPowerLoss, kShutdown, kIoError, kUpgrade};
+  constexpr std::size_t kSuspectsMax = 2;
+  const auto write = std::ranges::find_if(script, &ScriptEntry::is_involved);
+  const auto read =
+      std::find_if(script.rbegin(), script.rend(), std::mem_fn(&ScriptEntry::is_involved));
+  if (!has_fault_sequence(plan) || write == script.end() || !write->is(Verb::kInvoke) ||
+      !write->writes() || !row_of(read->invocation.verb).only_reads_map() ||
+      read->invocation.on.is_number())
+    return {};
+  const std::vector<LongFault> faults = long_faults_of(plan);
+  const auto [first, end] = faults_of_failure(plan, script);
+  std::vector<PlanAndScript> slices;
+  std::set<std::string> tried;
+  for (std::uint32_t fault = first; fault < end && tried.size() < kSuspectsMax; ++fault) {
+    const bool was_over = write->due_fault == fault && write->due_ms > kDueAtEffect;
+    if (was_over || (faults_of({faults[fault].kind}) & kRestarts).empty() ||
+        !tried.insert(faults[fault].kind).second)
+      continue;
+    for (const CallScript& some : {on_keys_of_failure(script), script}) {
+      PlanAndScript slice = with_only({fault}, plan, {});
+      slice.script = calm_writes(some, fault);
+      slice.script.push_back(after_only_fault(bare_call(*read)));
+      slice.script = as_they_stand(std::move(slice.script));
+      if (slice.script.size() < script.size()) slices.push_back(std::move(slice));
+    }
+  }
+  return slices;
 }
 
 std::optional<PlanAndScript> only_slice(const Plan& plan, const CallScript& script) {
-  return with_faults_of_failure(plan, script, on_keys_of_failure(script), true);
+  const auto [first, end] = faults_of_failure(plan, script);
+  return with_range(plan, script, on_keys_of_failure(script), first, end);
 }
 
 std::vector<PlanAndScript> with_fewer_long_faults(const Plan& plan, const CallScript& script) {

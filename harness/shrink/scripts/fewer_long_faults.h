@@ -19,6 +19,11 @@ struct PlanAndScript {
 /// The same with only the keys of the failure, and the long faults between its calls.
 [[nodiscard]] std::optional<PlanAndScript> only_slice(const Plan& plan, const CallScript& script);
 
+/// For a write of a table that a restart has lost: the last writes up to it, one after another and
+/// without faults, then one long fault that ends a process, and then the wrong read. The first of
+/// each fault has only the keys of the failure.
+[[nodiscard]] std::vector<PlanAndScript> calm_slices(const Plan& plan, const CallScript& script);
+
 /// Copies with a part of the sequence of long faults in `plan`, the likeliest first: one fault with
 /// one write, one fault, two neighbours, and all but one. The calls that belong to a dropped fault
 /// go too, unless they are involved in the failure. Empty if `plan` has no sequence.

@@ -363,7 +363,8 @@ class ScriptShrinker {
     };
     // With its seed the start of a run fails again. In real time it takes minutes, and may pass.
     if (trials_.is_seeded()) try_part(without_tail(trials_.base(), script()));
-    try_part(only_slice(trials_.base(), script()));
+    if (std::ranges::none_of(calm_slices(trials_.base(), script()), is_accepted))
+      try_part(only_slice(trials_.base(), script()));
     while (std::ranges::any_of(with_fewer_long_faults(trials_.base(), script()), is_accepted)) {
     }
   }

@@ -6,6 +6,7 @@
 
 #include "checker/explain/explain_calls.h"
 #include "checker/judge/failure_cause.h"
+#include "checker/model/failure_keys.h"
 #include "checker/model/model.h"
 #include "checker/model/table_offer.h"
 #include "harness/run/record/call_groups.h"
@@ -41,12 +42,13 @@ void mark_api_calls(const History& history, const Report& report, CallScript& sc
     if (entry->is(Verb::kInvoke))
       entries[client_index(entry->client).value_or(0)].push_back(&*entry);
   }
+  const auto owed = failure ? model::owed_write(*failure, history) : std::nullopt;
   for (std::size_t i = 1; failure && i < history.api_calls.size(); ++i) {
     std::vector<ScriptEntry*>& own = entries[history.api_calls[i].client];
     if (own.empty()) continue;
     const bool races = std::ranges::count(failure->race, i) > 0 &&
                        history.api_calls[i].start < history.api_calls[failure->call].end;
-    own.back()->is_involved = failure->involves(i) || races;
+    own.back()->is_involved = failure->involves(i) || races || i == owed;
     own.pop_back();
   }
 }
