@@ -78,11 +78,11 @@ std::vector<ShownCall> failure_slice(std::vector<ShownCall> calls) {
   }
   slice.fill_to(slice.size() + few, [](const ShownCall& line) { return line.bearing == kOnKeys; });
   // A fault before the involved calls may have left the store in the state in which it failed.
+  const auto is_fault = [](const ShownCall& line) { return line.kind == ShownCall::Kind::kFault; };
   slice.fill_to(slice.size() + 1, [&](const ShownCall& line) {
     return line.bearing == kMayLoseData && line.end < since;
   });
-  slice.fill_to(size / 2,
-                [](const ShownCall& line) { return line.kind == ShownCall::Kind::kFault; });
+  slice.fill_to(std::max(slice.size() + 2, size / 2), is_fault);
   slice.fill_to(size, [](const ShownCall& line) { return line.bearing != kNone; });
   return slice.lines();
 }
