@@ -6,7 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "checker/judge/model_report.h"
 #include "harness/shrink/scripts/fewer_long_faults.h"
+#include "harness/shrink/scripts/symptom.h"
 #include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/script_rules.h"
 
@@ -140,6 +142,26 @@ TEST(SliceOfAFailure, IsTriedWithItsWritesBeforeOneRestart) {
   }
   EXPECT_EQ(slices[0].script.size(), 2U);  // the two puts of "a" are alike
   EXPECT_EQ(slices[1].script.size(), 4U);
+}
+
+TEST(SliceOfAFailure, IsMarkedRightAfterBulkWritesThatWereLeftOut) {
+  const auto put = [](const char* value) {
+    return Invocation{ApiVerb::kPut, {}, Datum::of_list({"a", value})};
+  };
+  const Invocation get{ApiVerb::kGet, {}, Datum::of_list({"a"})};
+  CallScript script{{.verb = Verb::kInvoke, .invocation = put("made"), .is_bulk = true},
+                    {.verb = Verb::kInvoke, .invocation = put("left out"), .is_bulk = true},
+                    {.verb = Verb::kInvoke, .invocation = get}};
+  History history;
+  for (const Invocation& call : {Invocation{ApiVerb::kOpen}, put("made"), get}) {
+    const Position start = 2 * history.api_calls.size() + 1;
+    history.api_calls.push_back({call, {ApiReply::Status::kOk}, 0, start, start + 1});
+  }
+  const Report report = judge_against_model(history);
+  Symptom(kind_fingerprint(*first_broken(report)), report, history, true)
+      .mark(history, report, script);
+  EXPECT_TRUE(script[0].is_involved && script[2].is_involved);
+  EXPECT_FALSE(script[1].is_involved);
 }
 
 TEST(RacingGuesses, IncludeTheRaceOnTheMisreadKeyAlone) {

@@ -45,6 +45,10 @@ void mark_api_calls(const History& history, const Report& report, CallScript& sc
   const auto owed = failure ? model::owed_write(*failure, history) : std::nullopt;
   for (std::size_t i = 1; failure && i < history.api_calls.size(); ++i) {
     std::vector<ScriptEntry*>& own = entries[history.api_calls[i].client];
+    // The history lacks the bulk writes that were left out for want of time.
+    while (!own.empty() && own.back()->is_bulk &&
+           own.back()->invocation != history.api_calls[i].invocation)
+      own.pop_back();
     if (own.empty()) continue;
     const bool races = std::ranges::count(failure->race, i) > 0 &&
                        history.api_calls[i].start < history.api_calls[failure->call].end;
