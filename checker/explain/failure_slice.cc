@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <set>
 
 #include "checker/explain/call_text.h"
 #include "checker/model/models.h"
@@ -92,6 +91,34 @@ ShownCall::Bearing bearing_of(const FaultWindow& fault, bool hits_involved_call)
   if (model::restarts_store(fault) || fault.kind == "io-error" || fault.kind == "disk-loss")
     return kMayLoseData;
   return fault.call == 0 || hits_involved_call ? kDisturbs : kUnknown;
+}
+
+Bearings::Bearings(const std::optional<model::Failure>& failure, const History& history) {
+  if (!failure) return;
+  for (std::size_t i = 1; i < history.api_calls.size(); ++i) {
+    if (!failure->involves(i)) continue;
+    const ApiCall& call = history.api_calls[i];
+    keys_.add(call.invocation);
+    clients_.insert(call.client);
+    starts_.insert(call.start);
+  }
+  if (const auto owed = model::owed_write(*failure, history))
+    owed_ = history.api_calls[*owed].start;
+}
+
+ShownCall::Bearing Bearings::of(const ApiCall& call) const {
+  using enum ShownCall::Bearing;
+  const ApiVerb verb = call.invocation.verb;
+  if (starts_.empty()) return kUnknown;
+  if (call.start == owed_) return kOwed;
+  if (verb == ApiVerb::kReopen || verb == ApiVerb::kMaintain)
+    return call.reply.is_ok() ? kRewrites : kNone;
+  if (verb == ApiVerb::kSettle) return kDisturbs;
+  if (verb == ApiVerb::kReconnect) return clients_.contains(call.client) ? kOnKeys : kNone;
+  if (row_of(verb).writes && call.reply.status != ApiReply::Status::kRejected &&
+      keys_.may_be_reached_by(call.invocation))
+    return kOnKeys;
+  return call.reply.is_ok() && verb != ApiVerb::kSync ? kUnknown : kNone;
 }
 
 }  // namespace causalcheck

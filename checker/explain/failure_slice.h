@@ -1,8 +1,11 @@
 #pragma once
 
+#include <optional>
+#include <set>
 #include <vector>
 
 #include "checker/explain/counterexample.h"
+#include "checker/model/failure_keys.h"
 
 namespace causalcheck {
 
@@ -13,5 +16,23 @@ namespace causalcheck {
 
 /// What `fault` may have to do with a failure. `hits_involved_call` is of a fault of one call.
 [[nodiscard]] ShownCall::Bearing bearing_of(const FaultWindow& fault, bool hits_involved_call);
+
+/// Tells what each call and fault of a run has to do with its failure.
+class Bearings {
+ public:
+  Bearings(const std::optional<model::Failure>& failure, const History& history);
+
+  [[nodiscard]] ShownCall::Bearing of(const ApiCall& call) const;
+  [[nodiscard]] ShownCall::Bearing of(const FaultWindow& fault) const {
+    return bearing_of(fault, starts_.contains(fault.call));
+  }
+
+ private:
+  // Of the involved calls.
+  model::FailureKeys keys_{};
+  std::set<ClientId> clients_{};
+  std::set<Position> starts_{};
+  std::optional<Position> owed_{};
+};
 
 }  // namespace causalcheck

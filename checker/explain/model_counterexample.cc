@@ -15,7 +15,6 @@
 #include "checker/explain/network_story.h"
 #include "checker/judge/model_report.h"
 #include "checker/model/call_errors.h"
-#include "checker/model/failure_keys.h"
 #include "checker/model/model.h"
 #include "checker/model/models.h"
 #include "checker/model/replicas.h"
@@ -226,46 +225,6 @@ std::vector<std::string> advice_on_sessions(Guarantee broken, const model::Failu
   return advice;
 }
 
-/// Tells what each call has to do with a failure.
-class CallBearings {
- public:
-  CallBearings(const std::optional<model::Failure>& failure, const History& history) {
-    for (std::size_t i = 1; failure && i < history.api_calls.size(); ++i) {
-      if (!failure->involves(i)) continue;
-      const ApiCall& call = history.api_calls[i];
-      keys_.add(call.invocation);
-      clients_.insert(call.client);
-      starts_.insert(call.start);
-    }
-    if (const auto owed = failure ? model::owed_write(*failure, history) : std::nullopt)
-      owed_ = history.api_calls[*owed].start;
-  }
-
-  [[nodiscard]] ShownCall::Bearing of(const ApiCall& call) const {
-    using enum ShownCall::Bearing;
-    const ApiVerb verb = call.invocation.verb;
-    if (starts_.empty() || starts_.contains(call.start)) return kUnknown;
-    if (call.start == owed_) return kOwed;
-    if (verb == ApiVerb::kReopen || verb == ApiVerb::kMaintain)
-      return call.reply.is_ok() ? kRewrites : kNone;
-    if (verb == ApiVerb::kSettle) return kDisturbs;
-    if (verb == ApiVerb::kReconnect) return clients_.contains(call.client) ? kOnKeys : kNone;
-    if (row_of(verb).writes && call.reply.status != ApiReply::Status::kRejected &&
-        keys_.may_be_reached_by(call.invocation))
-      return kOnKeys;
-    return call.reply.is_ok() && verb != ApiVerb::kSync ? kUnknown : kNone;
-  }
-  [[nodiscard]] ShownCall::Bearing of(const FaultWindow& fault) const {
-    return bearing_of(fault, starts_.contains(fault.call));
-  }
-
- private:
-  model::FailureKeys keys_{};
-  std::optional<Position> owed_{};
-  std::set<ClientId> clients_{};
-  std::set<Position> starts_{};
-};
-
 /// Such a row gets a line of its own, which would otherwise hide how many keys there are.
 bool begins_row_of_one_key(std::size_t first, const std::vector<ApiCall>& all) {
   constexpr std::size_t kCallsMin = 32;
@@ -327,7 +286,7 @@ std::vector<ShownCall> calls_up_to(const std::optional<model::Failure>& failure,
   while (reconnects.size() > kReconnectsShown) reconnects.erase(reconnects.begin());
   const std::set<std::size_t> race =
       failure ? racing_calls(*failure, last, history) : std::set<std::size_t>();
-  const CallBearings bearings(failure, history);
+  const Bearings bearings(failure, history);
   std::vector<ShownCall> calls;
   if (const Datum& options = all.front().invocation.arguments.at(0); !options.members().empty()) {
     calls.push_back({.kind = ShownCall::Kind::kGap, .text = "options: " + brief_text(options)});

@@ -13,7 +13,8 @@
 namespace causalcheck {
 
 Attempt<SavedRun> save_last_run(
-    const LastRun& run, const std::string& out, const std::string& name, const std::string& command,
+    const RunToSave& run, const std::string& out, const std::string& name,
+    const std::string& command,
     const std::function<std::string(const std::string& folder)>& again) {
   const auto powers = powers_of(run.backend);
   const OwnsFolder* const store = powers.folder;

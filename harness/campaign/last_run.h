@@ -11,7 +11,7 @@
 namespace causalcheck {
 
 /// The run that `runner` has just made on `backend`, whose logs and files are still there.
-struct LastRun {
+struct RunToSave {
   const Runner& runner;
   Backend& backend;
   const Plan& plan;  // with its choices
@@ -24,7 +24,7 @@ struct LastRun {
 /// Saves `run` with all its evidence as `<out>/<name>`. `command` has made it, and `again` gives
 /// the command that replays a folder. Errors: as save_run.
 [[nodiscard]] Attempt<SavedRun> save_last_run(
-    const LastRun& run, const std::string& out, const std::string& name, const std::string& command,
-    const std::function<std::string(const std::string& folder)>& again);
+    const RunToSave& run, const std::string& out, const std::string& name,
+    const std::string& command, const std::function<std::string(const std::string& folder)>& again);
 
 }  // namespace causalcheck

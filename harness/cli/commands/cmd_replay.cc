@@ -169,7 +169,8 @@ void enter_folder_of_first_run(const std::string& backend, std::string& saved, s
 
 /// Saves `run` below `out`, and returns its folder. What cannot be saved is said, and changes no
 /// verdict.
-std::string keep_evidence(const LastRun& run, const std::string& out, const std::string& replayed) {
+std::string keep_evidence(const RunToSave& run, const std::string& out,
+                          const std::string& replayed) {
   const Attempt<SavedRun> saved =
       save_last_run(run, out, artifact_name(run.plan.backend, run.plan.seed),
                     replay_command(replayed), &replay_command);
