@@ -267,3 +267,14 @@ class Shown(Failures):
         said = self.sh("setsid -w causalcheck test --name t --again again -- sh -c 'exec python3 -B a.py <&3 >&4'", 1, CAUSALCHECK_DEBUG="1",
                        CAUSALCHECK_STOP="1", CAUSALCHECK_REPLAY="kept/one.json", PYTHONPATH=f"{SOURCE}/libraries/python")
         self.assertIn("gets a\nputs a\nstops\ngets a\n", said)
+
+
+class SavedReplay(ProgramTest):
+    def test_it_leaves_the_recorded_run_and_its_shrunk_run_as_they_are(self):
+        found = self.result("fuzz planted:stale-follower --seed 7 --events 20", 1)["violations"][0]["artifact"]
+        listing = f"find {found} -type f | sort | xargs md5sum"
+        before = self.sh(listing)
+        self.assertIn("/shrunk/", before)
+        saved = self.result(f"replay {found} --out causalcheck-out", 1)["replay"]["folder"]
+        self.assertEqual(self.sh(listing), before)
+        self.sh(f"causalcheck replay {saved}", 1)

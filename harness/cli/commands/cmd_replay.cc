@@ -171,8 +171,9 @@ void enter_folder_of_first_run(const std::string& backend, std::string& saved, s
 /// verdict.
 std::string keep_evidence(const RunToSave& run, const std::string& out,
                           const std::string& replayed) {
+  // Under the campaign's name, an equal run would replace the recorded logs and the shrunk run.
   const Attempt<SavedRun> saved =
-      save_last_run(run, out, artifact_name(run.plan.backend, run.plan.seed),
+      save_last_run(run, out, artifact_name(run.plan.backend, run.plan.seed) + "-replay",
                     replay_command(replayed), &replay_command);
   for (const std::string& problem : saved ? saved->problems : std::vector{saved.error().text})
     complain("the replay was not saved whole: " + problem + "; --out names another folder");
