@@ -48,7 +48,6 @@ configure_file(example_stores.h.in generated/harness/cli/example_stores.h @ONLY)
 causalcheck_add_library(
   NAME print FOR_TESTS
   SOURCES
-    commands/replay/first_folder.cc commands/replay/first_folder.h
     commands/replay/other_answer.cc commands/replay/other_answer.h
     print/campaign_page.cc print/campaign_page.h
     print/campaign_text.cc print/campaign_text.h
@@ -106,6 +105,7 @@ causalcheck_add_program(
     commands/fuzz/fuzz_search.cc commands/fuzz/fuzz_search.h
     commands/fuzz/logbook.cc commands/fuzz/logbook.h
     commands/proxy/proxy_faults.cc commands/proxy/proxy_faults.h
+    commands/replay/first_folder.cc commands/replay/first_folder.h
     documents/commands.cc documents/commands.h
     documents/dispatch.cc
     documents/engine_of.cc documents/engine_of.h
