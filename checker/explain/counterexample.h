@@ -16,7 +16,7 @@ struct ShownCall {
   enum class Kind : std::uint8_t { kCall, kFinalRead, kFault, kGap, kMessage, kOutput, kNote };
   /// What a line may have to do with the failure. A long run is folded by that.
   enum class Bearing : std::uint8_t {
-    kOwed,         // the last acknowledged write to the failure's keys
+    kOwed,         // the last acknowledged write to its keys, or a rejected one that it shows
     kMayLoseData,  // a fault of a process or a disk
     kRewrites,     // a reopening or maintenance
     kDisturbs,     // another fault that lasts or meets an involved call, or the end of all faults

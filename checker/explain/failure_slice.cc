@@ -48,6 +48,12 @@ class Slice {
   std::set<std::size_t> kept_{};
 };
 
+bool has_part(const Datum& result, const Datum& value) {
+  return result == value || std::ranges::any_of(result.items(), [&value](const Datum& item) {
+           return has_part(item, value);
+         });
+}
+
 }  // namespace
 
 std::vector<ShownCall> failure_slice(std::vector<ShownCall> calls) {
@@ -104,13 +110,21 @@ Bearings::Bearings(const std::optional<model::Failure>& failure, const History& 
   }
   if (const auto owed = model::owed_write(*failure, history))
     owed_ = history.api_calls[*owed].start;
+  const ApiCall& wrong = history.api_calls[failure->call];
+  for (const ApiCall& call : history.api_calls) {
+    if (call.start < wrong.end && call.reply.status == ApiReply::Status::kRejected &&
+        row_of(call.invocation.verb).takes_key_and_value() &&
+        keys_.may_be_reached_by(call.invocation) &&
+        has_part(wrong.reply.result, call.invocation.arguments.at(1)))
+      shown_rejected_ = call.start;
+  }
 }
 
 ShownCall::Bearing Bearings::of(const ApiCall& call) const {
   using enum ShownCall::Bearing;
   const ApiVerb verb = call.invocation.verb;
   if (starts_.empty()) return kUnknown;
-  if (call.start == owed_) return kOwed;
+  if (call.start == owed_ || call.start == shown_rejected_) return kOwed;
   if (verb == ApiVerb::kReopen || verb == ApiVerb::kMaintain)
     return call.reply.is_ok() ? kRewrites : kNone;
   if (verb == ApiVerb::kSettle) return kDisturbs;

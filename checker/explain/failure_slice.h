@@ -33,6 +33,7 @@ class Bearings {
   std::set<ClientId> clients_{};
   std::set<Position> starts_{};
   std::optional<Position> owed_{};
+  std::optional<Position> shown_rejected_{};
 };
 
 }  // namespace causalcheck

@@ -83,6 +83,15 @@ TEST(FailureSlice, HasTheLastAcknowledgedWriteBehindManyThatFailed) {
               ContainsRegex(R"(A: put\("x", "owed"\).*crash of n1)"));
 }
 
+TEST(FailureSlice, HasTheRejectedWriteWhoseValueWasRead) {
+  LongRun run(Consistency::kLinearizable);
+  for (const char* const value : {"shown", "hidden"})
+    run.call('A', ApiVerb::kPut, {"x", value}, "not now", ApiReply::Status::kRejected).pauses(3);
+  const std::string text = run.call('A', ApiVerb::kGet, {"x"}, "shown").text();
+  EXPECT_THAT(text, ContainsRegex(R"(put\("x", "shown"\).*not now)"));
+  EXPECT_THAT(text, Not(HasSubstr("hidden")));
+}
+
 TEST(FailureSlice, OfAMissedOwnWriteNamesTheGuaranteeAndKeepsItsFingerprint) {
   LongRun run(Consistency::kCausal);
   run.call('A', ApiVerb::kPut, {"x", "new"}).call('A', ApiVerb::kGet, {"x"});
