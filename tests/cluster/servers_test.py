@@ -37,7 +37,8 @@ class OneNode(ServerTest):
     def test_the_whole_run_is_not_repeated_once_the_time_for_shrinking_is_used(self) -> None:
         flags = "--env VERSION=forgets --faults crash --seed 1 --vary none --runs 20 --shrink-time 1ms --confirm-time 0"
         said = self.sh(f"causalcheck fuzz {self.table()} {flags}", 1)
-        self.assertRegex(said, r"was not shrunk: no smaller run failed in time|shrunk from \d+ calls to [23] ")  # one guess may have begun
+        # One guess may have begun. It has at most 32 writes and the read.
+        self.assertRegex(said, r"was not shrunk: no smaller run failed in time|shrunk from \d{3} calls to ([12]?\d|3[0-3]) ")
 
     def test_shrinking_names_the_limit_that_it_reached(self) -> None:
         # The bug is gone once the failure has been saved.
