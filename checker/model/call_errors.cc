@@ -90,6 +90,14 @@ bool is_doubtful_panic(const ApiCall& call, const History& history) {
          std::ranges::none_of(history.faults, &harms_disk);
 }
 
+/// A store's own check may report a file that it could not read as damage. True damage still shows
+/// after the reopening that ends the fault.
+bool meets_io_error(const ApiCall& call, const History& history) {
+  return std::ranges::any_of(history.faults, [&call](const FaultWindow& fault) {
+    return fault.kind == "io-error" && fault.start < end_of(call) && fault.end > call.start;
+  });
+}
+
 }  // namespace
 
 std::size_t bytes_in(const Datum& value) {
@@ -197,6 +205,7 @@ std::optional<Failure> first_broken_call(const History& history, const Contract&
     if (!is_denied && reply.status != ApiReply::Status::kThrew) continue;
     if (overlapped.empty()) overlapped = overlapped_calls(history);
     if (overlapped[i] && (is_denied || may_be_conflict(call))) continue;
+    if (is_denied && meets_io_error(call, history)) continue;
     if (is_denied) return Failure{i, {"true"}};
     if (!has_excuse(call, history, contract) && !may_refuse(i, history) &&
         !follows_outage(call, history)) {

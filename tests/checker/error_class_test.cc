@@ -73,6 +73,20 @@ TEST(CallErrors, OnlyARelatedFaultExcusesAPanic) {
   }
 }
 
+TEST(CallErrors, AnInvariantMayFailOnlyUntilAnIoErrorHasEnded) {
+  const std::vector<std::pair<FaultWindow, bool>> all{{{"io-error", "n1", 3, 20}, false},
+                                                      {{"io-error", "n1", 3, 4}, true},
+                                                      {{"io-error", "n1", 14, 20}, true},
+                                                      {{"slow-disk", "n1", 3, 20}, true}};
+  for (const auto& [fault, breaks] : all) {
+    History history;
+    history.api_calls.push_back(
+        {{ApiVerb::kInvariant}, {ApiReply::Status::kOk, "unable to get the page"}, 0, 10, 13});
+    history.faults = {fault};
+    EXPECT_EQ(first_broken_call(history, {}).has_value(), breaks) << fault.start << fault.kind;
+  }
+}
+
 TEST(CallErrors, ARaceExcusesOnlyAConflict) {
   const auto breaks = [](const ErrorFacts& facts, ApiVerb verb) {
     History history = history_with_error(facts, verb);
