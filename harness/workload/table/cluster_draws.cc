@@ -20,6 +20,7 @@ constexpr std::size_t kBulkKeys = 16;
 constexpr char kBulkLetter = 'z';
 constexpr char kRivalLetter = 'y';
 constexpr std::uint32_t kRivals = 2;
+constexpr char kWitnessLetter = 'w';
 
 /// Servers send a snapshot or roll a log after so many entries, or after so many bytes.
 struct BulkSize {
@@ -105,6 +106,32 @@ class ClusterCalls : ScriptDraws {
     plan.script = std::move(script);
   }
 
+  // The script overwrites or deletes most keys before it reads them again, which hides their loss.
+  // A witness is a key that is written once, just before a fault, and read at the end.
+  void add_witnesses() {
+    const std::size_t settle = settle_in(plan.script);
+    if (settle == plan.script.size()) return;
+    CallScript script{plan.script.front()};
+    CallScript reads;
+    std::uint32_t next_fault = 0;
+    for (std::size_t i = 1; i < plan.script.size(); ++i) {
+      const ScriptEntry& entry = plan.script[i];
+      const ScriptEntry& last = plan.script[i - 1];
+      if (i < settle && entry.due_ms > 0 && entry.due_fault >= next_fault &&
+          (entry.start == 0 || last.start == 0)) {
+        next_fault = entry.due_fault + 1;
+        const Datum key = own_key(kWitnessLetter, entry.due_fault);
+        ScriptEntry& write = script.emplace_back(call_of(ApiVerb::kPut, {key, arguments.value()}));
+        write.due_fault = last.due_fault;
+        write.due_ms = last.due_ms;
+        reads.push_back(call_of(ApiVerb::kGet, {key}));
+      }
+      script.push_back(entry);
+    }
+    script.insert(script.end(), reads.begin(), reads.end());
+    plan.script = std::move(script);
+  }
+
   // The keys are new ones, so that no write of the script is overwritten before it is read. Only
   // watches get some of theirs.
   void add_bulk_writes() {
@@ -166,9 +193,9 @@ class ClusterCalls : ScriptDraws {
     return entry;
   }
 
-  /// A key that the script does not have. `letter` is kBulkLetter or kRivalLetter.
+  /// A key that the script does not have. `letter` is one of the three above.
   [[nodiscard]] Datum own_key(char letter, std::size_t number) const {
-    const double first = letter == kBulkLetter ? 10'000 : 11'000;
+    const double first = letter == kBulkLetter ? 10'000 : letter == kRivalLetter ? 11'000 : 12'000;
     return menu.contract.has_number_keys ? Datum::of_number(first + static_cast<double>(number))
                                          : Datum(fmt::format("{}{}", letter, number));
   }
@@ -221,9 +248,9 @@ void add_calls_of_cluster(const ScriptDraws& with, const PlanOptions& options) {
       plan.clients + nodes <= kPlanClientsMax && with.draws.one_in(2))
     calls.add_readers(nodes);
   const Variety variety = options.variety.value_or(Variety{});
-  const bool has_room = with.menu.pools.keys_max >= with.arguments.keys().size() +
-                                                        cluster_draws::kBulkKeys +
-                                                        cluster_draws::kRivals &&
+  const std::size_t own_keys =
+      cluster_draws::kBulkKeys + cluster_draws::kRivals + long_faults_of(plan).size();
+  const bool has_room = with.menu.pools.keys_max >= with.arguments.keys().size() + own_keys &&
                         !with.menu.contract.capacity;
   if (!variety.keys || !has_room) return;
   if (variety.events && cluster_draws::has_bulk_writes(plan.seed)) calls.add_bulk_writes();
@@ -231,6 +258,7 @@ void add_calls_of_cluster(const ScriptDraws& with, const PlanOptions& options) {
   if (calls.can_overlap() && plan.clients + cluster_draws::kRivals <= kPlanClientsMax &&
       !with.draws.one_in(kRunsPerRunWithoutRivals))
     calls.add_rivals();
+  calls.add_witnesses();
 }
 
 }  // namespace causalcheck
