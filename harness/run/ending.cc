@@ -9,6 +9,7 @@
 
 #include "checker/judge/fault_overlap.h"
 #include "checker/model/call_errors.h"
+#include "checker/model/models.h"
 #include "harness/store/simulated.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/arguments.h"
@@ -91,6 +92,18 @@ std::optional<Position> end_of_node_faults(const History& history) {
   return end;
 }
 
+/// Whether a store in a folder has been opened on a healthy disk since all that may have made it
+/// stop for good. Only such a restart ends the window of an I/O error.
+bool has_reopened_since_errors(const History& history) {
+  return std::ranges::all_of(history.faults, [&history](const FaultWindow& fault) {
+    if (fault.kind != to_string(FaultKind::kIoError))
+      return !model::harms_disk(fault) && fault.kind != model::kBuggifyFault;
+    return std::ranges::any_of(history.faults, [&fault](const FaultWindow& restart) {
+      return model::restarts_store(restart) && restart.start < fault.end && fault.end < restart.end;
+    });
+  });
+}
+
 // Gossip may reach each peer by chance, and a backoff grows with the outage. A store may also count
 // ticks, or have timers that its library does not report.
 NetworkLimits network_limits(const EndingClock& clock) {
@@ -156,8 +169,12 @@ EndingRule ending_of(const History& history, const EndingClock& clock) {
     return ending;
   }
   if (model::may_stop_for_good(history)) {
-    if (!failed.empty()) ending.excuse = Gap::kProgressAfterDiskError;
-    return ending;
+    const bool has_to_read = offer.is_in_folder && has_reopened_since_errors(history);
+    const auto is_excused = [has_to_read](const ApiCall& call) {
+      return !has_to_read || !is_plain_read(call.invocation);
+    };
+    if (std::erase_if(failed, is_excused) > 0) ending.excuse = Gap::kProgressAfterDiskError;
+    if (!has_to_read) return ending;
   }
   // A store in a folder has started again by the time that its fault ends.
   const std::optional<Position> healed =
