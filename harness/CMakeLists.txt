@@ -107,6 +107,7 @@ causalcheck_add_library(
     faults/fault_injector.cc faults/fault_injector.h
     faults/fault_powers.cc faults/fault_powers.h
     faults/fault_tally.cc faults/fault_tally.h
+    faults/file_sites.cc faults/file_sites.h
     faults/fault_timeline.h
     faults/faulted_client.h
     faults/faulty_backend.cc faults/faulty_backend.h
@@ -427,6 +428,7 @@ causalcheck_add_library(
     workload/cascade/cascade_transactions.cc
     workload/cascade/latency.cc workload/cascade/latency.h
     workload/cascade/listed_pause.h
+    workload/disk/error_sweep.cc workload/disk/error_sweep.h
     workload/disk/folder_planner.cc workload/disk/folder_planner.h
     workload/disk/image_judge.cc workload/disk/image_judge.h
     workload/disk/image_script.cc workload/disk/image_script.h

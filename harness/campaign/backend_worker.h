@@ -205,7 +205,7 @@ class BackendWorker final : public Worker {
     if (planner_) planner_->add_news(summary.coverage);
   }
   void count_between_runs(CampaignSummary& summary) override {
-    if (folder_planner_) folder_planner_->add_news(summary.faults);
+    if (folder_planner_) folder_planner_->add_news(summary.faults, summary.coverage);
   }
   std::optional<std::string> repeat(RunResult& second) override {
     return difference(runs_ == nullptr ? plan_ : runner().explicit_plan(plan_), second);

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "checker/invocation.h"
+#include "harness/faults/file_sites.h"
 #include "harness/store/runtime.h"
 #include "harness/support/result.h"
 #include "harness/workload/plan/fault_kind.h"
@@ -72,7 +74,10 @@ class DiskFaults {
   /// Holds each of the next `calls` writes and syncs of this process for `delay`.
   virtual void slow_down(std::chrono::milliseconds delay, std::uint32_t calls) = 0;
   /// Makes a later file call fail, in a way that `runtime` chooses. It replaces the last such aim.
-  virtual void aim_error(Runtime& runtime) = 0;
+  /// Unless `aim` is none or at FilePhase::kCall, `reopen` has to follow.
+  virtual void aim_error(Runtime& runtime, const std::optional<ErrorAim>& aim) = 0;
+  /// The first file calls of the last run, if it had I/O errors.
+  [[nodiscard]] virtual std::vector<SeenFileCall> take_file_calls() = 0;
   /// The file calls that failed since this was last asked, in words. Empty if none did.
   [[nodiscard]] virtual std::string take_failed_calls() = 0;
   /// No more file calls fail, and the next call of a client that fails has the store reopened.

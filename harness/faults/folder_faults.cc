@@ -115,9 +115,12 @@ void FaultInjector::aim_error(FaultedClient& client) {
   if (disk_ == nullptr || !await_turn_to_cut(client) || stopped_) return;
   describe_last_error();
   CutRuntime runtime(*client.raw, fiber_call());
+  const std::optional<ErrorAim> aim =
+      fiber_call().faults ? take_error_aim(fiber_call().draws, runtime) : std::nullopt;
   aimed_error_ = began(FaultKind::kIoError, nodes_.front());
-  disk_->aim_error(runtime);
+  disk_->aim_error(runtime, aim);
   runtime.note_in(noted_);
+  if (aim && aim->phase != FilePhase::kCall) reopen_store();
 }
 
 void FaultInjector::slow_disk(std::uint32_t how) {

@@ -52,6 +52,7 @@ void Coverage::merge(const Coverage& other) {
   for (const auto& [method, points] : other.points_held) points_held[method] |= points;
   for (const auto& [name, runs] : other.runs_at_point) runs_at_point[name] += runs;
   for (const auto& [name, runs] : other.runs_with_true_point) runs_with_true_point[name] += runs;
+  for (const auto& [site, errors] : other.errors_at_site) errors_at_site[site] += errors;
   lacks_delete = lacks_delete || other.lacks_delete;
   lacks_read_then_write = lacks_read_then_write || other.lacks_read_then_write;
   topics = std::max(topics, other.topics);

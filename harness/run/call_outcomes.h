@@ -111,6 +111,8 @@ struct Coverage {
   /// those in which it was true. The first also has the names that the contract lists.
   std::map<std::string, std::uint64_t> runs_at_point{};
   std::map<std::string, std::uint64_t> runs_with_true_point{};
+  /// Of a table in a folder: the aimed I/O errors at each site of its file calls that was seen.
+  std::map<std::string, std::uint64_t> errors_at_site{};
 
   void offer(CallType type) { offered_calls |= 1U << static_cast<unsigned>(type); }
   [[nodiscard]] bool offers(CallType type) const {

@@ -34,6 +34,7 @@ causalcheck_tests_need(cpp_stores_test TARGETS small_stores)
 set_property(TEST cpp_stores_test PROPERTY ENVIRONMENT "SMALL_STORES=$<TARGET_FILE:small_stores>"
              "COMPILER=${CMAKE_CXX_COMPILER}" "CHECKER_LIBRARY=$<TARGET_FILE:causalcheck::checker>")
 
+causalcheck_add_python_test(folder/error_sites_test.py)
 causalcheck_add_python_test(folder/segments_test.py)
 
 set(tests disk_faults_test engine_test folder_test power_loss_test)

@@ -178,7 +178,7 @@ WatchedCalls::Reply WatchedCalls::on_path(const FileCall& call) {
   const std::string& name = places.front().second;
   processes.remember(call.thread);
   if (changes && !admit(call, name)) return Reply::hold();
-  if (const auto hit = errors.hit_of(call)) return fail(call, name, *hit);
+  if (const auto hit = errors.hit_of(call, name)) return fail(call, name, *hit);
   if (changes) disk->expect_change(call.thread, places);
   if (resized != nullptr && call.length > 0) disk->expect_size(call.thread, resized, call.length);
   return Reply::run();
@@ -215,9 +215,9 @@ WatchedCalls::Reply WatchedCalls::on_descriptor(const FileCall& call) {
       if (node != nullptr) on_control(call, node, S_ISREG(status.st_mode));
       return Reply::run();
     case Kind::kRead:
-      if (const auto hit = node == nullptr ? std::nullopt : errors.hit_of(call)) {
+      if (node == nullptr) return Reply::run();
+      if (const auto hit = errors.hit_of(call, DiskModel::name_of(*node)))
         return fail_read(call, DiskModel::name_of(*node), size, *hit);
-      }
       return Reply::run();
     case Kind::kMapShared: {
       const auto open = thread.open_file(call.file);
@@ -237,8 +237,9 @@ WatchedCalls::Reply WatchedCalls::on_descriptor(const FileCall& call) {
 WatchedCalls::Reply WatchedCalls::on_resize(const FileCall& call,
                                             const DiskModel::NodePointer& file,
                                             std::uint64_t size) {
-  if (!admit(call, DiskModel::name_of(*file))) return Reply::hold();
-  if (const auto hit = errors.hit_of(call)) return fail(call, DiskModel::name_of(*file), *hit);
+  const std::string& name = DiskModel::name_of(*file);
+  if (!admit(call, name)) return Reply::hold();
+  if (const auto hit = errors.hit_of(call, name)) return fail(call, name, *hit);
   const std::uint64_t offset = call.offset.value_or(0);
   const auto has_flag = [&call](int flag) { return (call.flags & flag) != 0; };
   if (call.kind == Kind::kResize) {
@@ -289,7 +290,7 @@ WatchedCalls::Reply WatchedCalls::on_write(const FileCall& call, DiskModel::Node
     if (can_tear) tearable.emplace(DiskModel::Tearable{*node, *write});
     const std::string& name = DiskModel::name_of(*node);
     if (!admit(call, name, tearable ? &*tearable : nullptr)) return Reply::hold();
-    if (const auto hit = write ? errors.hit_of(call) : std::nullopt) {
+    if (const auto hit = write ? errors.hit_of(call, name) : std::nullopt) {
       return is_known ? fail_write(call, node, size, *std::move(write), *hit)
                       : fail(call, name, *hit);
     }
@@ -314,7 +315,7 @@ WatchedCalls::Reply WatchedCalls::on_sync(const FileCall& call, const DiskModel:
   }
   const std::string& name = DiskModel::name_of(*node);
   if (!admit(call, name)) return Reply::hold();
-  if (const auto hit = errors.hit_of(call)) {
+  if (const auto hit = errors.hit_of(call, name)) {
     // Without a drop it was the flush that failed, which only this call reports.
     bool has_dropped = false;
     if (hit->drops_unsynced && S_ISREG(status.st_mode)) {
@@ -419,7 +420,8 @@ WatchedCalls::Reply WatchedCalls::on_mapping(const FileCall& call) {
     const bool is_inside = node != nullptr && DiskModel::was_named(*node);
     all_inside = all_inside && is_inside;
     if (is_inside && !admit(call, DiskModel::name_of(*node))) return Reply::hold();
-    if (const auto hit = is_inside ? errors.hit_of(call) : std::nullopt) {
+    if (const auto hit =
+            is_inside ? errors.hit_of(call, DiskModel::name_of(*node)) : std::nullopt) {
       return fail(call, DiskModel::name_of(*node), *hit);
     }
     if (node != nullptr) disk->sync_range(*node, range.offset, range.length, SyncKind::kData);

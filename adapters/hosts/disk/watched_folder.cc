@@ -128,6 +128,16 @@ bool WatchedFolder::has_failed_call() const {
   return impl_->has_failed_call;
 }
 
+void WatchedFolder::begin_phase(std::optional<FilePhase> phase) {
+  const std::lock_guard lock(impl_->mutex);
+  impl_->errors.begin_phase(phase);
+}
+
+std::vector<SeenFileCall> WatchedFolder::take_seen_calls() {
+  const std::lock_guard lock(impl_->mutex);
+  return impl_->errors.take_seen();
+}
+
 void WatchedFolder::observe(Observer observer) {
   const std::lock_guard lock(impl_->mutex);
   impl_->observer = std::move(observer);

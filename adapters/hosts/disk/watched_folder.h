@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "adapters/hosts/disk/disk_model.h"
 #include "adapters/hosts/disk/folder_image.h"
@@ -99,6 +100,9 @@ class WatchedFolder {
   [[nodiscard]] std::string take_failed_calls();
   /// Whether a call of the processes that there are now has failed.
   [[nodiscard]] bool has_failed_call() const;
+  /// As in IoErrors.
+  void begin_phase(std::optional<FilePhase> phase);
+  [[nodiscard]] std::vector<SeenFileCall> take_seen_calls();
 
   /// It gets the model, and the call that is about to run: "fsync of 3.log". The write may be null.
   using Observer = std::function<void(DiskModel&, const std::string&, const DiskModel::Tearable*)>;

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "adapters/hosts/disk/file_damage.h"
+#include "harness/support/scope_end.h"
 
 namespace causalcheck {
 
@@ -13,6 +14,16 @@ void FolderDamage::begin_damage(FaultSet faults) {
   intact_.reset();
   earlier_errors_.clear();
   watched_folder().watch_reads(has_io_errors_);
+  static_cast<void>(take_file_calls());
+}
+
+void FolderDamage::begin_phase(std::optional<FilePhase> phase) {
+  if (has_io_errors_) watched_folder().begin_phase(phase);
+}
+
+bool FolderDamage::begin_call() {
+  begin_phase(FilePhase::kCall);
+  return intact_.has_value();
 }
 
 bool FolderDamage::end_call(bool has_failed) {
@@ -27,10 +38,19 @@ bool FolderDamage::end_call(bool has_failed) {
 }
 
 // A store that is not reopened at once goes on with whatever the error has left behind.
-void FolderDamage::aim_error(Runtime& runtime) {
+void FolderDamage::aim_error(Runtime& runtime, const std::optional<ErrorAim>& aim) {
   constexpr std::array kFailuresTolerated{0U, 2U, 4U};
-  const IoError error = draw_io_error(choices_of(runtime));
+  const IoError error =
+      aim ? draw_io_error(choices_of(runtime), *aim) : draw_io_error(choices_of(runtime));
   Aftermath aftermath;
+  if (aim && aim->phase != FilePhase::kCall) {
+    aftermath.aimed_at = aim->phase;
+    aftermath.closes = aim->phase >= FilePhase::kClose && closes();
+    (aim->phase == FilePhase::kClose ? aftermath.in_close : aftermath.in_next_open) = error;
+    const std::lock_guard lock(aftermath_mutex_);
+    aftermath_ = aftermath;
+    return;
+  }
   aftermath.calls_until_healed = runtime.choose(3);
   aftermath.failures_until_reopened =
       kFailuresTolerated.at(runtime.choose(kFailuresTolerated.size()));
@@ -56,32 +76,48 @@ Result<void> FolderDamage::reopen() {
   std::unique_lock lock(aftermath_mutex_);
   const Aftermath aftermath = std::exchange(aftermath_, {});
   lock.unlock();
+  const AtScopeEnd end_phase([this] { begin_phase(std::nullopt); });
   return restart([&]() -> Result<void> {
     if (intact_) {
       describe_cut("the damaged file was restored");
       return undo_damage();
     }
-    const bool has_exited = store_process().end().has_value();
-    std::string text = has_exited ? "it had exited" : aftermath.closes ? "closed" : "killed";
-    describe_cut(text);
-    if (Result<void> stopped = stop_store(aftermath.closes && !has_exited); !stopped)
-      return stopped;
-    Result<void> opened;
+    if (Result<void> stopped = stop_for(aftermath); !stopped) return stopped;
+    // What failed before belongs to the window of that error, which asks for it later.
+    earlier_errors_ = folder.take_failed_calls();
+    const bool is_aimed = aftermath.aimed_at != FilePhase::kCall;
+    const auto fault = [&] {
+      return is_aimed && earlier_errors_.empty() ? "a restart" : "an I/O error";
+    };
     if (aftermath.in_next_open) {
-      // What failed before belongs to the window of that error, which asks for it later.
-      const std::string earlier = folder.take_failed_calls();
       folder.fail_calls(*aftermath.in_next_open);
-      opened = start_store();
+      const Result<void> opened = start_store();
       folder.end_errors();
-      if (is_suspect()) text += "; in the next open " + folder.take_failed_calls();
-      earlier_errors_ = earlier;
-      describe_cut(text);
-      if (opened.has_value() || !is_suspect()) return resume_after("an I/O error", opened);
+      const std::string failed = folder.take_failed_calls();
+      if (is_aimed) earlier_errors_ = failed;
+      if (is_suspect()) describe_cut(last_cut() + "; in the next open " + failed);
+      if (opened.has_value() || !is_suspect()) return resume_after(fault(), opened);
       if (Result<void> stopped = stop_store(false); !stopped) return stopped;
     }
     keep_folder();
-    return resume_after("an I/O error", start_store());
+    return resume_after(fault(), start_store());
   });
+}
+
+Result<void> FolderDamage::stop_for(const Aftermath& aftermath) {
+  const bool has_exited = store_process().end().has_value();
+  describe_cut(has_exited ? "it had exited" : aftermath.closes ? "closed" : "killed");
+  if (aftermath.closes) begin_phase(FilePhase::kClose);
+  if (aftermath.closes && aftermath.in_close) watched_folder().fail_calls(*aftermath.in_close);
+  if (Result<void> stopped = stop_store(aftermath.closes && !has_exited); !stopped) return stopped;
+  if (aftermath.aimed_at != FilePhase::kFirstOpen || !is_before_first_call()) {
+    begin_phase(aftermath.closes ? FilePhase::kOpen : FilePhase::kRecovery);
+    return {};
+  }
+  // Nothing has been written yet, so the run can begin again.
+  describe_cut("in an empty folder");
+  begin_phase(FilePhase::kFirstOpen);
+  return watched_folder().clear(kDataName);
 }
 
 Result<void> FolderDamage::undo_damage() {

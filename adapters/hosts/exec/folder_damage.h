@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "adapters/hosts/exec/folder_cuts.h"
 #include "harness/faults/disk_faults.h"
@@ -23,12 +24,15 @@ class FolderDamage : public FolderCuts, protected DiskFaults {
   /// Before the first process of a run with these faults.
   void begin_damage(FaultSet faults);
   [[nodiscard]] bool may_exit() const override { return is_suspect(); }
-  [[nodiscard]] bool begin_call() override { return intact_.has_value(); }
+  [[nodiscard]] bool begin_call() override;
   [[nodiscard]] bool end_call(bool has_failed) override;
   void slow_down(std::chrono::milliseconds delay, std::uint32_t calls) override {
     watched_folder().slow_down(delay, calls);
   }
-  void aim_error(Runtime& runtime) override;
+  void aim_error(Runtime& runtime, const std::optional<ErrorAim>& aim) override;
+  [[nodiscard]] std::vector<SeenFileCall> take_file_calls() override {
+    return watched_folder().take_seen_calls();
+  }
   [[nodiscard]] std::string take_failed_calls() override {
     return std::exchange(earlier_errors_, {}) + watched_folder().take_failed_calls();
   }
@@ -48,9 +52,14 @@ class FolderDamage : public FolderCuts, protected DiskFaults {
     bool reopens_at_once = false;        // even if the call succeeds
     bool reopens_after_success = false;  // before a compaction saves what a sync has dropped
     bool closes = false;
+    std::optional<IoError> in_close{};
     std::optional<IoError> in_next_open{};
+    /// If it is not kCall, no error came before the restart, which is there for one of those two.
+    FilePhase aimed_at = FilePhase::kCall;
   };
 
+  void begin_phase(std::optional<FilePhase> phase);
+  [[nodiscard]] Result<void> stop_for(const Aftermath& aftermath);
   [[nodiscard]] Result<void> undo_damage();
 
   bool has_io_errors_ = false;  // in this run, like the rest

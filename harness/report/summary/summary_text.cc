@@ -42,6 +42,14 @@ void add_untested_failovers(const CampaignSummary& summary, FaultSet asked,
   all.push_back({"failovers", std::string("failovers: ") + why});
 }
 
+std::vector<std::string> sites_without_error(const Coverage& coverage) {
+  std::vector<std::string> sites;
+  for (const auto& [site, errors] : coverage.errors_at_site) {
+    if (errors == 0) sites.push_back(site);
+  }
+  return sites;
+}
+
 void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& all) {
   constexpr FaultSet kNotMissed =
       kFaultsOfS3 | kOptInFaults | kFaultsOnlyOfNetworks | kFaultsOfEveryRun | kFaultsOfVirtualTime;
@@ -83,6 +91,14 @@ void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& 
     all.push_back(
         {"recovery",
          "crash recovery: the store was never killed; fuzz it with --faults crash,power-loss"});
+  }
+  if (summary.reach.owns_folder && !asked.empty() &&
+      !(asked | unsupported).contains(FaultKind::kIoError)) {
+    all.push_back({"io-errors", "I/O errors: no file call failed; add io-error to the faults"});
+  }
+  if (const auto sites = sites_without_error(summary.coverage); !sites.empty()) {
+    all.push_back({"error-sites", fmt::format("I/O errors at {}, such as {}; increase --time",
+                                              counted(sites.size(), "site"), visible(sites[0]))});
   }
   add_untested_failovers(summary, asked, all);
   std::vector<std::string> unreached;
@@ -239,7 +255,13 @@ std::string crash_lines(const CampaignSummary& summary) {
   const auto line = [](const char* label, const std::vector<std::string>& counts) {
     return counts.empty() ? "" : fmt::format("  {:<20} {}\n", label, listed(counts));
   };
-  return line("crashes", crashes) + line("folders opened", images);
+  std::vector<std::string> errors;
+  if (const std::size_t sites = summary.coverage.errors_at_site.size(); sites > 0) {
+    errors.push_back(fmt::format("at {} of the {} of file calls that were seen",
+                                 grouped(sites - sites_without_error(summary.coverage).size()),
+                                 counted(sites, "site")));
+  }
+  return line("crashes", crashes) + line("folders opened", images) + line("I/O errors", errors);
 }
 
 std::string checked_lines(const CampaignSummary& summary) {

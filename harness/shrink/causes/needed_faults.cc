@@ -7,21 +7,13 @@
 #include "checker/cause_marks.h"
 #include "checker/model/call_errors.h"
 #include "checker/model/table_offer.h"
+#include "harness/faults/file_sites.h"
 #include "harness/shrink/replay/classes.h"
 #include "harness/store/backend_powers.h"
 #include "harness/store/owns_cluster.h"
 
 namespace causalcheck {
 namespace {
-
-/// "*.log", "MANIFEST": what stays of a file's name from run to run.
-std::string kind_of_file(const std::string& name) {
-  static const std::regex kStablePart(
-      R"(.*(\.[A-Za-z]+)|(tmp).*|([A-Za-z]+)[0-9]*([^A-Za-z0-9].*)?)");
-  std::smatch part;
-  if (!std::regex_match(name, part, kStablePart)) return "a file";
-  return part[1].matched ? '*' + part.str(1) : part.str(2) + part.str(3);
-}
 
 /// "a failed write of *.log", for the first call in the detail of an I/O error.
 std::optional<std::string> failed_file_call(const FaultWindow& fault) {

@@ -35,6 +35,10 @@ constexpr std::size_t kLossesAfterKillsMax = 3;
 // The first round of one in so many seeds takes its images from an old store.
 constexpr std::uint64_t kSeedsPerOldStore = 12;
 constexpr std::size_t kKeysOfAnOldStore = 500;
+// A survey is worth at least so many runs. With a number of runs, it gets no more.
+constexpr std::uint32_t kRunsOfASurvey = 6;
+// So many tries give a site its first and last call, and two others.
+constexpr std::uint32_t kTriesOfASite = 4;
 constexpr std::size_t kKeysOfAPlainImage = 8;  // each takes a request in each image
 
 /// The numbers of the cases of each image, in a random order of the images.
@@ -147,6 +151,15 @@ std::vector<Aim> tours_of(const ApiMenu& menu, const Variety& variety) {
   return tours;
 }
 
+/// Most sites are in the maintenance, so a survey calls each way of it after its writes.
+void add_maintenance(const ApiMenu& menu, CallScript& script) {
+  for (const Invocation& method : menu.methods) {
+    if (method.verb != ApiVerb::kMaintain) continue;
+    script.insert(script.begin() + static_cast<std::ptrdiff_t>(settle_in(script)),
+                  {.verb = Verb::kInvoke, .invocation = method});
+  }
+}
+
 bool is_put(const ScriptEntry& entry) { return entry.invocation.verb == ApiVerb::kPut; }
 
 struct FlawedCase {
@@ -215,6 +228,7 @@ bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
   const FaultSet of_errors = (kinds_ & kCuts) | FaultSet{FaultKind::kIoError};
   draw_run(kind, kind == KindOfRun::kLife ? faults_of(plan.faults) & kFaultsOfFolder : of_errors,
            plan);
+  if (kind == KindOfRun::kIoErrors && !is_plain()) stage_ = Stage::kErrors;
   if (kind != KindOfRun::kLife) return true;
   stage_ = Stage::kLives;
   may_end_at_ = places_to_end(plan.script);
@@ -262,12 +276,14 @@ bool FolderPlanner::draw_image_script(const Plan& plan, std::uint32_t length, Sh
     if (round_.tour) calm.seed = aimed_seed(*round_.tour, calm.seed);
     calm.options = plan.options;
     draw_api_script(options_, *menu_, calm);
+    if (stage_ == Stage::kSweeps) add_maintenance(*menu_, calm.script);
     if (table_.causes != nullptr) table_.causes->avoid(calm);
     script_ = image_script_of(calm.script, *menu_, length, draws);
     if (round_.tour && round_.tour->goal == Aim::Goal::kRangeDelete)
       script_.aging_calls = end_of_last(script_.calls, is_put);
     const bool is_whole = !script_.calls.empty() && !script_.reads.empty();
-    if (is_whole && !kinds_of_round().empty() && calm.options == plan.options) return true;
+    const bool has_faults = stage_ == Stage::kSweeps || !kinds_of_round().empty();
+    if (is_whole && has_faults && calm.options == plan.options) return true;
   }
   return false;
 }
@@ -289,11 +305,13 @@ bool FolderPlanner::draw_old_store(const Plan& plan, ShapeDraws& draws) {
   return !script_.reads.empty() && life.options == plan.options;
 }
 
+std::uint32_t FolderPlanner::draw_length(ShapeDraws& draws) const {
+  return std::clamp(options_.events * draws.one_of<3>({1, 2, 4}) / 5, 2U, 200U);
+}
+
 bool FolderPlanner::begin_round(Plan& plan) {
   ShapeDraws draws(split_mix(plan.seed) + 12 + (round_.number << 8U));
-  const std::uint32_t length =
-      round_.tour ? kAgingCallsMax
-                  : std::clamp(options_.events * draws.one_of<3>({1, 2, 4}) / 5, 2U, 200U);
+  const std::uint32_t length = round_.tour ? kAgingCallsMax : draw_length(draws);
   FaultSet armed = kinds_;
   if (!draw_old_store(plan, draws) && !draw_image_script(plan, length, draws)) return false;
   if (is_plain()) {
@@ -323,6 +341,43 @@ bool FolderPlanner::begin_tour(Plan& plan) {
   return begin_round(plan);
 }
 
+// Sweeps get half of the time, or a quarter beside crash images.
+bool FolderPlanner::has_room_for_sweep() const {
+  if (rounds_ == Rounds::kShareOfTime) {
+    return (kinds_.empty() ? 2 : 4) * swept_for_ <
+           std::chrono::steady_clock::now() - campaign_began_;
+  }
+  return sweep_.fewest_tries() < kTriesOfASite &&
+         (rounds_ == Rounds::kOne ? sweep_runs_ == 0 : swept_for_ < 2 * kRoundsTimeMax);
+}
+
+bool FolderPlanner::begin_sweep(Plan& plan) {
+  sweep_runs_ = 0;
+  if (!has_room_for_sweep()) return false;
+  ShapeDraws draws(split_mix(plan.seed) + 13);
+  round_ = {};
+  stage_ = Stage::kSweeps;
+  if (!draw_image_script(plan, draw_length(draws), draws)) {
+    stage_ = Stage::kDone;
+    return false;
+  }
+  plan.store = menu_->contract.is_owned ? StoreNeed::kDisposable : StoreNeed::kAny;
+  add_witnesses(*menu_, script_);
+  add_invariants(*menu_, script_.reads);
+  use_script(sweep_.begin(script_, plan.seed, kinds_.contains(FaultKind::kPowerLoss)), {}, plan);
+  return true;
+}
+
+bool FolderPlanner::go_on_with_sweep(Plan& plan) {
+  if (sweep_runs_ >= kRunsOfASurvey && !has_room_for_sweep()) return false;
+  std::optional<CallScript> script = sweep_.next();
+  if (!script) return false;
+  ++sweep_runs_;
+  use_script(*std::move(script), {}, plan);
+  stage_ = Stage::kSweeps;
+  return true;
+}
+
 void FolderPlanner::begin_run(const Plan& plan) {
   began_ = std::chrono::steady_clock::now();
   if (stage_ == Stage::kRecords)
@@ -349,6 +404,10 @@ void FolderPlanner::end_run(Plan& plan) {
     // guess.
     const Time each = (std::chrono::steady_clock::now() - began_) / std::ssize(plan.script);
     recorded_call_ = recorded_call_ == Time() ? each : std::min(recorded_call_, each);
+  }
+  if (stage_ == Stage::kSweeps) {
+    sweep_.note_run(disk_.take_file_calls());
+    swept_for_ += std::chrono::steady_clock::now() - began_;
   }
   if (stage_ == Stage::kLives) {
     stage_ = Stage::kDone;
@@ -377,6 +436,8 @@ Attempt<bool> FolderPlanner::go_on(Plan& plan, const History& history,
     return true;
   }
   if (stage == Stage::kContinues) return !is_stopped() && take_next_run(plan);
+  if (stage == Stage::kErrors) return !is_stopped() && begin_sweep(plan);
+  if (stage == Stage::kSweeps) return !is_stopped() && go_on_with_sweep(plan);
   if (stage != Stage::kRecords) return false;
   continuations_.clear();
   cases_ = disk_.finish_recording();
@@ -479,7 +540,8 @@ void FolderPlanner::add_power_losses_after_kills(const std::vector<std::size_t>&
   }
 }
 
-void FolderPlanner::add_news(FaultTallies& tallies) {
+void FolderPlanner::add_news(FaultTallies& tallies, Coverage& coverage) {
+  for (const auto& [site, errors] : sweep_.take_news()) coverage.errors_at_site[site] += errors;
   for (std::size_t i = 0; i < tallies.size(); ++i) {
     tallies[i].images += std::exchange(news_[i].images, 0);
   }

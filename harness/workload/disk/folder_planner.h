@@ -11,8 +11,10 @@
 
 #include "harness/faults/disk_faults.h"
 #include "harness/faults/fault_tally.h"
+#include "harness/run/call_outcomes.h"
 #include "harness/shrink/causes/known_causes.h"
 #include "harness/support/refusal.h"
+#include "harness/workload/disk/error_sweep.h"
 #include "harness/workload/disk/image_judge.h"
 #include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/plan.h"
@@ -23,7 +25,8 @@ namespace causalcheck {
 
 /// Turns some seeds into scripts for a store in a folder (docs/reference/disks.md).
 ///
-/// A long life makes the store old and full, and another kind has many I/O errors. A recorded
+/// A long life makes the store old and full, and another kind has many I/O errors. That one is
+/// followed by runs of an ErrorSweep. A recorded
 /// run is short, and afterwards the store opens the folders that faults could have left at each of
 /// its file calls. That only finds suspects: the worst becomes an ordinary run, which the checkers
 /// judge. Without a suspect, a few torn folders become runs that write after the recovery, and a
@@ -70,11 +73,20 @@ class FolderPlanner {
   void require_images(std::uint64_t count) { images_required_ = count; }
   /// During `go_on`: whether some of those, or the images of a tour, are still to be read.
   [[nodiscard]] bool owes_images() const { return lacks_images() || round_.tour || next_tour(); }
-  /// Adds the images that were read since the last call.
-  void add_news(FaultTallies& tallies);
+  /// Adds the images that were read and the sites that got errors since the last call.
+  void add_news(FaultTallies& tallies, Coverage& coverage);
 
  private:
-  enum class Stage : std::uint8_t { kDone, kLives, kRecords, kConfirms, kForces, kContinues };
+  enum class Stage : std::uint8_t {
+    kDone,
+    kLives,
+    kRecords,
+    kConfirms,
+    kForces,
+    kContinues,
+    kErrors,
+    kSweeps
+  };
 
   /// One recorded run of a seed.
   struct Round {
@@ -103,6 +115,10 @@ class FolderPlanner {
   [[nodiscard]] bool draw_old_store(const Plan& plan, ShapeDraws& draws);
   [[nodiscard]] FaultSet kinds_of_round() const;
   [[nodiscard]] bool take_next_run(Plan& plan);
+  [[nodiscard]] std::uint32_t draw_length(ShapeDraws& draws) const;
+  [[nodiscard]] bool has_room_for_sweep() const;
+  [[nodiscard]] bool begin_sweep(Plan& plan);
+  [[nodiscard]] bool go_on_with_sweep(Plan& plan);
 
   DiskFaults& disk_;
   const bool has_deletes_;
@@ -135,6 +151,9 @@ class FolderPlanner {
   /// Those of suspects that broke their runs. They would hide every other image of later runs.
   std::set<std::string> known_refusals_{};
   FaultTallies news_{};
+  ErrorSweep sweep_{};
+  Time swept_for_{};              // in all runs of sweeps
+  std::uint32_t sweep_runs_ = 0;  // of this seed, after the survey
 };
 
 }  // namespace causalcheck

@@ -11,6 +11,7 @@
 
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/arguments.h"
+#include "harness/workload/table/call_draws.h"
 #include "harness/workload/table/plain_calls.h"
 
 namespace causalcheck {
@@ -235,6 +236,25 @@ ImageScript image_script_of(const CallScript& drawn, const ApiMenu& menu, std::s
     add_reads_around_expiry(menu, draws, script);
   }
   return script;
+}
+
+void add_witnesses(const ApiMenu& menu, ImageScript& script) {
+  constexpr std::size_t kWitnesses = 24;
+  if (!script.later_write || menu.contract.capacity ||
+      menu.pools.keys_max < script.calls.size() + kWitnesses)
+    return;
+  for (std::size_t i = 0; i < kWitnesses; ++i) {
+    const Datum key = menu.contract.has_number_keys
+                          ? Datum::of_number(static_cast<double>(kManyKeysMax - i))
+                          : Datum('w' + std::to_string(i));
+    Invocation put = first_way_of(menu, ApiVerb::kPut);
+    put.arguments =
+        Datum::of_list({key, plain_value(menu.contract.values, kValueOfLaterWrite - 1 - i)});
+    script.calls.insert(script.calls.begin(), entry_calling(std::move(put)));
+    Invocation get = first_way_of(menu, ApiVerb::kGet);
+    get.arguments = Datum::of_list({key});
+    script.reads.insert(script.reads.begin() + 1, entry_calling(std::move(get)));
+  }
 }
 
 ImageScript image_script_of_life(const CallScript& life, const ApiMenu& menu, std::size_t length,

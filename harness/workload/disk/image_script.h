@@ -48,8 +48,12 @@ void lengthen_values(const Pools& pools, ShapeDraws& draws, CallScript& script);
 [[nodiscard]] ImageScript image_script_of(const CallScript& drawn, const ApiMenu& menu,
                                           std::size_t length, ShapeDraws& draws);
 
-/// The same for a long life: its calls up to some point after the fill, of which only the last
-/// `length` get images. It has no calls if the life has too few.
+/// Makes `script` begin with keys that it writes only once, and read them. So most files and pages
+/// of the store hold something whose loss shows. It does nothing unless `script` is of a map.
+void add_witnesses(const ApiMenu& menu, ImageScript& script);
+
+/// `image_script_of` for a long life: its calls up to some point after the fill, of which only the
+/// last `length` get images. It has no calls if the life has too few.
 [[nodiscard]] ImageScript image_script_of_life(const CallScript& life, const ApiMenu& menu,
                                                std::size_t length, ShapeDraws& draws);
 

@@ -248,6 +248,7 @@ ordered_json campaign_members(const CampaignOptions& options, const CampaignResu
                               {"points_held", points_in(s.coverage.points_held)},
                               {"points_seen", points_in(s.coverage.points_seen)}};
   }
+  if (!s.coverage.errors_at_site.empty()) json["errors_at_site"] = s.coverage.errors_at_site;
   if (!s.coverage.decided.empty()) {
     json["decided"] = {{"methods", s.coverage.decided},
                        {"options", s.coverage.decided_by_option},

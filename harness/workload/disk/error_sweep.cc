@@ -1,0 +1,148 @@
+#include "harness/workload/disk/error_sweep.h"
+
+#include <algorithm>
+#include <array>
+#include <span>
+#include <utility>
+
+#include "harness/workload/plan/shape_draws.h"
+
+namespace causalcheck {
+namespace {
+
+// One call fails whole, and a sync drops its data. A store that overlooks an error would be saved
+// by a second one.
+constexpr std::array kPlainError{0U, 0U, 0U, 1U};
+constexpr std::size_t kDrawsOfAnError = 16;
+
+ScriptEntry restart_in(FilePhase phase) {
+  return {.kind = ScriptEntry::Kind::kFault,
+          .faults = {{FaultKind::kIoError}},
+          .draws = draws_to_aim({phase})};
+}
+
+}  // namespace
+
+CallScript ErrorSweep::begin(ImageScript script, std::uint64_t seed, bool loses_power) {
+  script_ = std::move(script);
+  seed_ = seed;
+  loses_power_ = loses_power;
+  aimed_.reset();
+  sites_.clear();
+  survey_.clear();
+  const auto sync = std::ranges::find_if(script_.calls, [](const ScriptEntry& entry) {
+    return entry.invocation.verb == ApiVerb::kSync;
+  });
+  const auto add_sync = [&] {
+    if (sync != script_.calls.end()) survey_.push_back(*sync);
+  };
+  add_restart(FilePhase::kFirstOpen);
+  survey_.insert(survey_.end(), script_.calls.begin(), script_.calls.end());
+  add_sync();
+  add_restart(FilePhase::kRecovery);
+  // Many engines open their files at the first read.
+  for (const ScriptEntry& read :
+       std::span(script_.reads).first(script_.reads.size() - script_.strict_reads())) {
+    if (row_of(read.invocation.verb).only_reads_map()) survey_.push_back(read);
+  }
+  if (script_.later_write) survey_.push_back(*script_.later_write);
+  add_sync();
+  add_restart(FilePhase::kOpen);
+  restarts_[FilePhase::kClose] = restarts_[FilePhase::kOpen];
+  calls_.clear();
+  for (std::size_t i = 0; i < survey_.size(); ++i) {
+    if (survey_[i].is_call()) calls_.push_back(i);
+  }
+  CallScript whole = survey_;
+  whole.insert(whole.end(), script_.reads.begin(), script_.reads.end());
+  return whole;
+}
+
+void ErrorSweep::add_restart(FilePhase phase) {
+  restarts_[phase] = survey_.size();
+  survey_.push_back(restart_in(phase));
+}
+
+std::optional<std::size_t> ErrorSweep::entry_of(const SeenFileCall& call) const {
+  if (call.aim.phase != FilePhase::kCall) return restarts_.at(call.aim.phase);
+  if (call.client_calls > calls_.size()) return std::nullopt;
+  return calls_[call.client_calls - 1];
+}
+
+std::string ErrorSweep::site_of(const SeenFileCall& call, std::size_t entry) const {
+  constexpr std::array kPhases{"", "first open", "recovery", "close", "open"};
+  const std::string phase = call.aim.phase == FilePhase::kCall
+                                ? survey_[entry].invocation.method()
+                                : kPhases.at(static_cast<std::size_t>(call.aim.phase));
+  return phase + ": " + call.name + ' ' + kind_of_file(call.file.substr(call.file.rfind('/') + 1));
+}
+
+void ErrorSweep::note_run(const std::vector<SeenFileCall>& seen) {
+  if (aimed_) {
+    // Background work may have moved the error. In a later call, that is no longer the survey's.
+    const auto failed = std::ranges::find_if(seen, &SeenFileCall::has_failed);
+    if (failed == seen.end() || entry_of(*failed) != aimed_->entry) return;
+    ++news_[site_of(*failed, aimed_->entry)];
+    return;
+  }
+  sites_.clear();
+  for (const SeenFileCall& call : seen) {
+    const std::optional<std::size_t> entry = entry_of(call);
+    if (!entry) continue;
+    const std::string site = site_of(call, *entry);
+    sites_[site].push_back({*entry, call.aim});
+    if (tries_.try_emplace(site).second) news_.try_emplace(site);
+  }
+}
+
+std::optional<CallScript> ErrorSweep::next() {
+  std::uint32_t fewest = UINT32_MAX;
+  std::vector<std::string> due;
+  for (const auto& [site, occurrences] : sites_) {
+    if (tries_[site] < fewest) due.clear();
+    fewest = std::min(fewest, tries_[site]);
+    if (tries_[site] == fewest) due.push_back(site);
+  }
+  if (due.empty()) return std::nullopt;
+  // Parallel jobs have other seeds, and so begin with other sites.
+  ShapeDraws draws(seed_ = split_mix(seed_));
+  const std::string& site = draws.pick(due);
+  const std::uint32_t tries = tries_[site]++;
+  const std::vector<Occurrence>& all = sites_[site];
+  aimed_ = tries % 4 == 0 ? all.back() : tries % 4 == 1 ? all.front() : draws.pick(all);
+  return with_error(*aimed_, tries, draws);
+}
+
+CallScript ErrorSweep::with_error(const Occurrence& at, std::uint32_t tries,
+                                  ShapeDraws& draws) const {
+  CallScript script = survey_;
+  ScriptEntry& entry = script[at.entry];
+  entry.faults = {{FaultKind::kIoError}};
+  entry.draws = draws_to_aim(at.aim);
+  if (tries % 2 == 0) entry.draws.insert(entry.draws.end(), kPlainError.begin(), kPlainError.end());
+  while (tries > 0 && entry.draws.size() < kDrawsOfAnError)
+    entry.draws.push_back(draws.below(1U << 20U));
+  // Later writes can hide a loss, and they can cause one.
+  const std::size_t calls_end = 1 + script_.calls.size();
+  if (at.entry < calls_end && draws.one_in(2)) {
+    std::size_t end = at.entry + 1;
+    while (end < calls_end && script[end].invocation.on.is_number()) ++end;
+    script.erase(script.begin() + static_cast<std::ptrdiff_t>(end),
+                 script.begin() + static_cast<std::ptrdiff_t>(calls_end));
+  }
+  if (at.aim.phase != FilePhase::kFirstOpen) script.erase(script.begin());  // it saves a process
+  if (loses_power_ && draws.one_in(2))
+    script.push_back({.kind = ScriptEntry::Kind::kFault, .faults = {{FaultKind::kPowerLoss}}});
+  script.insert(script.end(), script_.reads.begin(), script_.reads.end());
+  return script;
+}
+
+std::uint32_t ErrorSweep::fewest_tries() const {
+  const auto least =
+      std::ranges::min_element(tries_, {}, [](const auto& one) { return one.second; });
+  return least == tries_.end() ? 0 : least->second;
+}
+
+std::map<std::string, std::uint64_t> ErrorSweep::take_news() { return std::exchange(news_, {}); }
+
+}  // namespace causalcheck

@@ -1,0 +1,88 @@
+"""I/O errors reach each site of a store's file calls, and the store has to be readable afterwards."""
+
+import sys
+
+from tests.folder.folder_tests import FolderTest
+from tests.program import FIND_ONLY
+
+# Eight shards, which are read when they are first needed. Each word of the command line makes one step overlook its errors.
+STORE = """
+import json, os, sys
+from causalcheck.api import serve
+def make(env):
+    shards = {}
+    def step(name, action):
+        try: return action()
+        except OSError:
+            if name not in sys.argv: raise
+    def write(file, data):
+        if os.write(file, data) < len(data): raise OSError(28, "a short write")
+    def save(name, value, why):
+        file = os.open(f"{env.folder}/{name}.new", os.O_WRONLY | os.O_CREAT | os.O_TRUNC)
+        try:
+            step(f"{why}-write", lambda: write(file, json.dumps(value).encode()))
+            step(f"{why}-sync", lambda: os.fsync(file))
+        finally: os.close(file)
+        os.rename(f"{env.folder}/{name}.new", f"{env.folder}/{name}")
+        os.fsync(folder)
+    def load(name):
+        if not os.path.exists(f"{env.folder}/{name}"): return {}
+        with open(f"{env.folder}/{name}") as file: return json.load(file)
+    def shard(key):
+        name = f"{sum(key.encode()) % 8}.rows"
+        if name not in shards: shards[name] = step("first-read", lambda: load(name)) or {}
+        return name, shards[name]
+    def put(key, value):
+        name, rows = shard(key)
+        del shards[name]
+        save(name, rows | {key: value}, "put")
+    def maintain():
+        for name in (f"{i}.rows" for i in range(8)): save(name, load(name), "shard")
+        save("index", {"version": 1}, "index")
+    folder = os.open(env.folder, os.O_RDONLY)
+    if not load("index"): save("index", {"version": 1}, "create")
+    return {"put": put, "get": lambda key: shard(key)[1].get(key), "maintain": maintain,
+            "close": lambda: save("index", {"version": 1}, "close"), "contract": {"keys": ["plain"]}}
+serve(make, folder=True)
+"""
+
+
+class Sites(FolderTest):
+    def campaign(self, bug, code, runs=400, faults="io-error", flags=FIND_ONLY):
+        """The shard has only the seeds of runs with I/O errors."""
+        self.write("store.py", STORE)
+        return self.result(f"fuzz 'exec:{sys.executable} -S store.py {bug}' --faults {faults} --seed 3 --shard 1/4 --runs {runs} --events 16 {flags}", code)
+
+    def found(self, bug):
+        result = self.campaign(bug, 1)
+        self.sh(f"causalcheck replay {self.artifact(result)} --times 1", 1)
+        return result["violations"][0]["counterexample"]
+
+    def test_a_correct_store_holds_with_an_error_at_each_site(self):
+        result = self.campaign("", 0, runs=28, faults="io-error,power-loss")
+        sites = result["errors_at_site"]
+        self.assertLessEqual({"first open: write of *.new", "recovery: read of index", "close: rename to index", "open: read of index",
+                              "get: read of *.rows", "put: fsync of *.new", "maintain: rename to index"}, set(sites))
+        self.assertEqual([site for site, errors in sites.items() if errors == 0], [])
+        self.assertNotIn("error-sites", str(result["not_tested"]))
+
+    def test_what_had_no_error_is_named_and_fails_no_strict_test(self):
+        for faults, runs, untested in ("io-error", 1 + 4, "error-sites"), ("power-loss", 12, "io-errors"):
+            with self.subTest(faults):
+                lines = [line for line in self.campaign("", 0, runs, faults)["not_tested"] if line["id"] == untested]
+                self.assertEqual([line.get("gaps", []) for line in lines], [[]])
+
+    def test_an_error_in_the_first_open(self):
+        self.assertRegex(self.found("create-write"), r"in an empty folder.*write of index.new")
+
+    def test_an_error_late_in_a_call(self):
+        self.assertIn("fsync of index.new failed", self.found("index-sync"))
+
+    def test_an_error_in_the_first_read_of_a_file(self):
+        self.assertRegex(self.found("first-read"), r"of \d.rows failed")
+
+    def test_an_error_in_close(self):
+        self.assertIn("write of index.new", self.found("close-write"))
+
+    def test_acknowledged_data_have_to_be_readable_after_a_reopening(self):
+        self.assertRegex(self.sentence(self.campaign("shard-write", 1)), r"after the last fault has ended, get\(")
