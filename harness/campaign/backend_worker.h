@@ -29,6 +29,7 @@
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/survey/api_survey.h"
 #include "harness/workload/table/point_draws.h"
+#include "harness/workload/table/small_draws.h"
 
 namespace causalcheck {
 
@@ -121,6 +122,7 @@ class BackendWorker final : public Worker {
         return false;
       plan_ = draw_plan(options_.plan, seed);
       takes_points_ = false;
+      may_hold_later_ = is_small_program(seed);
       if (folder_planner_ && folder_planner_->complete(options_.plan, plan_)) {
         takes_points_ = !folder_planner_->records();
         return !is_postponed();
@@ -146,6 +148,7 @@ class BackendWorker final : public Worker {
   [[nodiscard]] Attempt<std::uint32_t> select(const CorpusEntry& entry) override {
     if (!entry.sync_plan.empty()) return Refusal::because("it is the plan of a sync engine");
     runs_.reset();
+    may_hold_later_ = false;
     recorded_ = recorded_in(entry);
     if (const auto fitted = fit_saved_options(recorded_, *backend_); !fitted) return fitted.error();
     session_ = std::make_unique<Watched>(
@@ -197,6 +200,11 @@ class BackendWorker final : public Worker {
         return is_owed ? is_past(options_.max_time) : is_over();
       });
     }
+    holds_later_ = std::exchange(may_hold_later_, false) && verdict == Verdict::kHolds &&
+                   runner().simulation() != nullptr &&
+                   hold_later(runner().simulation()->work().gates,
+                              offer_of(powers_of(*backend_).api).library.has_storage_calls, plan_);
+    if (holds_later_) return true;
     return runs_ == nullptr ? Attempt<bool>(false) : runs_->go_on(runner().bare_history(), verdict);
   }
   void count(CampaignSummary& summary) const override {
@@ -206,6 +214,7 @@ class BackendWorker final : public Worker {
   }
   void count_between_runs(CampaignSummary& summary) override {
     if (folder_planner_) folder_planner_->add_news(summary.faults, summary.coverage);
+    if (holds_later_) ++summary.aimed_runs[Aim{Aim::Goal::kSmallProgram}.name()];
   }
   std::optional<std::string> repeat(RunResult& second) override {
     return difference(runs_ == nullptr ? plan_ : runner().explicit_plan(plan_), second);
@@ -314,6 +323,8 @@ class BackendWorker final : public Worker {
   std::string seen_in_survey_{};           // what went wrong there; the next run cannot hold
   std::set<std::string> buggify_names_{};  // that runs have reached
   bool takes_points_ = false;              // the next run is the first of a drawn script
+  bool may_hold_later_ = false;            // the last run was the first of a small program
+  bool holds_later_ = false;               // the next one is its second
   TablePace pace_{options_};
   LoadAllowance allowance_{options_};
   std::optional<FolderPlanner> folder_planner_{};

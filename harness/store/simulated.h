@@ -44,6 +44,7 @@ struct SimulatedWork {
   std::uint64_t steps = 0;
   std::uint64_t points_seen = 0;
   std::uint64_t points_held = 0;
+  std::uint32_t gates = 0;  // of that call, as its hold counts them
 };
 
 /// Optional power: a backend in another process that runs in lock step with the deterministic

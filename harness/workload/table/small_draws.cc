@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "harness/workload/plan/split_mix.h"
 #include "harness/workload/table/arguments.h"
 #include "harness/workload/table/run_kinds.h"
 
@@ -180,6 +181,18 @@ class SmallDraws {
 };
 
 }  // namespace
+
+bool hold_later(std::uint32_t gates, bool has_storage_calls, Plan& plan) {
+  const auto held = std::ranges::find_if(
+      plan.script, [](const ScriptEntry& one) { return one.hold.has_value(); });
+  if (held == plan.script.end() || gates == 0) return false;
+  ScriptHold& hold = held->hold.value();
+  const std::uint32_t early_gates = hold.counts_writes ? 2 : has_storage_calls ? 4 : 16;
+  const std::uint32_t gate = ShapeDraws(split_mix(plan.seed) + 14).below(gates);
+  if (gate < early_gates || gate == hold.gate) return false;
+  hold.gate = gate;
+  return true;
+}
 
 void add_small_program(const ScriptDraws& with, std::size_t keys) {
   using enum KindOfRun;

@@ -29,6 +29,7 @@ class AimedCall {
 
   [[nodiscard]] const std::optional<ScriptHold>& hold() const { return entry_->hold; }
   [[nodiscard]] bool overlaps_nothing() const { return overlaps_nothing_; }
+  [[nodiscard]] std::uint32_t gates_of_hold() const { return gates_of_hold_; }
   /// Called once for each gate of the call, before it first opens.
   [[nodiscard]] AtGate reach(const GateReport& gate, const StorageFaults& faults);
 

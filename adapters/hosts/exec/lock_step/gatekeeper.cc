@@ -236,6 +236,7 @@ void Gatekeeper::decide_fate(const Lane& lane, Gate& gate) {
                                : faults_.draw(gate.report, lane.request != 0, now(), at.fault));
   gate.held_until = now() + fate.first_hold;
   points_.points_seen |= at.points;
+  if (aimed != aimed_.end() && aimed->second.hold()) points_.gates = aimed->second.gates_of_hold();
   if (holds || (at.is_hold && at.fault)) points_.points_held |= at.point;
   if (!holds) return;
   hold_.gate = gate.report.id;

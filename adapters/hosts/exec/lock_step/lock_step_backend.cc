@@ -214,7 +214,7 @@ void LockStepBackend::attach(DeterministicScheduler& scheduler, FaultInjector* f
 SimulatedWork LockStepBackend::work() const {
   // A reset costs about as much as so many steps. A store in a folder gets a new process.
   const std::uint64_t of_reset = dynamic_cast<const OwnsFolder*>(this) == nullptr ? 10 : 300;
-  return {of_reset + program_.steps(), points_.points_seen, points_.points_held};
+  return {of_reset + program_.steps(), points_.points_seen, points_.points_held, points_.gates};
 }
 
 void LockStepBackend::detach() {
