@@ -470,6 +470,7 @@ causalcheck_add_library(
     workload/table/fill_draws.cc workload/table/fill_draws.h
     workload/table/cluster_draws.cc workload/table/cluster_draws.h
     workload/table/damage_draws.cc workload/table/damage_draws.h
+    workload/table/kill_draws.cc workload/table/kill_draws.h
     workload/table/life_draws.cc workload/table/life_draws.h
     workload/table/burst_draws.cc workload/table/burst_draws.h
     workload/table/foreign_data.cc workload/table/foreign_data.h

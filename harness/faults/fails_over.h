@@ -11,6 +11,8 @@
 
 namespace causalcheck {
 
+struct KillAim;
+
 /// What long faults need to know about a replicated store.
 struct FailoverTraits {
   /// From the loss of the leader until another node takes writes.
@@ -53,6 +55,11 @@ class FailsOver {
   [[nodiscard]] virtual Result<std::string> leader_within(Time /*wait*/) { return leader(); }
   /// False if the last I/O error is known to have failed no file call.
   [[nodiscard]] virtual bool has_failed_file_calls() const { return true; }
+  /// Makes each node of `outage` stand still at the file call of its aim. `begin_outage` follows,
+  /// and `last_losses` then says where they stood.
+  virtual void aim_outage(const Outage& /*outage*/, const KillAim& /*aim*/) {}
+  /// Whether one of them does so now.
+  [[nodiscard]] virtual bool has_reached_aim() const { return false; }
 };
 
 /// Calls `action` for each node of `outage`, and returns the first error.

@@ -89,6 +89,10 @@ Attempt<void> LongFaultDriver::check(const LongFault& fault, const FailsOver* po
         fmt::format("the nodes of this backend do not support the plan's long fault: {}, {}",
                     fault.kind, kLongFaultTargets[static_cast<std::size_t>(fault.target)]));
   }
+  if (fault.aim && !traits.kinds.contains(FaultKind::kPowerLoss)) {
+    return Refusal::because(
+        "the plan aims a kill at a file call, but the files of these nodes cannot be watched");
+  }
   return {};
 }
 
@@ -124,7 +128,7 @@ void LongFaultDriver::conduct() {
     if (triggered_ > 0 && !is_replay_) trigger();
     while (phase_ == Phase::kWaiting && !stopped_) scheduler_.park("its trigger");
     trigger();
-    if (phase_ != Phase::kStriking) break;
+    if (phase_ != Phase::kArming && phase_ != Phase::kStriking) break;
     leader = strike(leader);
   }
   phase_ = Phase::kOver;
@@ -168,6 +172,7 @@ void LongFaultDriver::begin_fault(Leader leader) {
   if (fault.target == OutageTarget::kSame && !last_nodes_.empty()) outage.nodes = last_nodes_;
   outage.runtime = &runtime_;
   last_nodes_ = outage.nodes;
+  if (fault.aim) await_aim(outage, *fault.aim);
   ++tally_.faults;
   if (leader && std::ranges::count(outage.nodes, nodes_[*leader]) > 0) ++tally_.at_leader;
   if (in_sequence_) ++tally_.targets[long_fault_name(fault.kind, fault.target)];
@@ -179,6 +184,22 @@ void LongFaultDriver::begin_fault(Leader leader) {
   change_nodes(outage, true);
   began_at_.push_back(runtime_.now());
   phase_ = Phase::kInEffect;
+}
+
+// The fault's window opens only afterwards, since it excuses errors and losses.
+void LongFaultDriver::await_aim(const Outage& outage, const KillAim& aim) {
+  constexpr Time kAimMax = std::chrono::seconds(10);
+  constexpr Time kLagOfReplicas = std::chrono::milliseconds(20);
+  power_.aim_outage(outage, aim);
+  phase_ = Phase::kAiming;
+  const std::pair trigger(static_cast<std::uint32_t>(triggered_ - 1), kDueAtTrigger);
+  const Time until = runtime_.now() + kAimMax;
+  while (!power_.has_reached_aim() && std::pair(due_fault_, due_ms_) <= trigger && !stopped_ &&
+         !has_given_up() && runtime_.now() < until) {
+    sleep_through(kPhasePollInterval);
+  }
+  phase_ = Phase::kStriking;
+  if (outage.nodes.size() > 1 && power_.has_reached_aim()) sleep_through(kLagOfReplicas);
 }
 
 // Returns the leader that was elected meanwhile, or else `leader`.
@@ -228,7 +249,8 @@ void LongFaultDriver::end_fault() {
   constexpr FaultSet kDescribed =
       kFaultsOfVirtualTime |
       FaultSet{FaultKind::kPowerLoss, FaultKind::kIoError, FaultKind::kShutdown};
-  const std::string losses = kDescribed.contains(kind) ? power_.last_losses() : "";
+  const bool is_described = kDescribed.contains(kind) || faults_[open.fault].aim;
+  const std::string losses = is_described ? power_.last_losses() : "";
   timeline_.faults[open.fault].losses = losses;
   recorder_.describe_fault(
       open.window, fmt::format("for {:.1f} s{}{}{}", std::chrono::duration<double>(length).count(),
@@ -302,7 +324,7 @@ void LongFaultDriver::note_progress() {
 // The events that are left are shared among the faults that are left, by their lengths.
 void LongFaultDriver::trigger() {
   if (phase_ != Phase::kWaiting || (stopped_ && !(is_replay_ && in_sequence_))) return;
-  phase_ = Phase::kStriking;
+  phase_ = faults_[triggered_].aim ? Phase::kArming : Phase::kStriking;
   paced_by_ = triggered_++;
   std::uint64_t own_ms = 0;
   std::uint64_t all_ms = 0;
@@ -363,6 +385,7 @@ void LongFaultDriver::back_off(Runtime& runtime) {
 void LongFaultDriver::await(std::uint32_t due_fault, std::uint32_t due_ms, bool is_bulk,
                             Runtime& runtime) {
   due_fault_ = due_fault;
+  due_ms_ = due_ms;
   is_in_bulk_ = is_bulk && due_ms >= kDueAtEffect;
   const AtScopeEnd limit_bulk([&] {
     // While all nodes are there, the writes of many runs add up.
@@ -373,7 +396,8 @@ void LongFaultDriver::await(std::uint32_t due_fault, std::uint32_t due_ms, bool 
   if (due_ms < kDueAtTrigger) return;
   wait_until(runtime, [&] {
     if (triggered_ <= due_fault) trigger();
-    return (due_ms < kDueAtEffect ? triggered_ : began_at_.size()) > due_fault;
+    return phase_ != Phase::kArming &&
+           (due_ms < kDueAtEffect ? triggered_ : began_at_.size()) > due_fault;
   });
   if (due_ms < kDueAtEffect || has_given_up() || began_at_.size() <= due_fault) return;
   runtime.sleep_until(began_at_[due_fault] + std::chrono::milliseconds(due_ms - kDueAtEffect));

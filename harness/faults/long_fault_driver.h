@@ -30,7 +30,8 @@ namespace causalcheck {
 /// A fiber of its own finds the leader and then waits to be triggered: by the count of events, or
 /// in a replay by the first call that was recorded after the trigger. A few more events pass at
 /// full speed, so that the fault meets writes in flight. The rest of its share of the events is
-/// spread over the fault and the recovery after it. Then the next fault follows.
+/// spread over the fault and the recovery after it. Then the next fault follows. A kill with an aim
+/// waits for its file call, during the calls at full speed.
 ///
 /// Like FaultInjector, it is used by fibers that hold the scheduler's lock.
 class LongFaultDriver {
@@ -88,7 +89,16 @@ class LongFaultDriver {
   void note_times(Plan& plan) const;
 
  private:
-  enum class Phase : std::uint8_t { kLooking, kWaiting, kStriking, kInEffect, kRecovering, kOver };
+  enum class Phase : std::uint8_t {
+    kLooking,
+    kWaiting,
+    kArming,  // a fault with an aim was triggered, and the calls that are due wait for that aim
+    kAiming,
+    kStriking,
+    kInEffect,
+    kRecovering,
+    kOver,
+  };
 
   using Leader = std::optional<std::size_t>;  // among the nodes; none if it is not known
   /// An outage that has to be ended.
@@ -102,6 +112,7 @@ class LongFaultDriver {
   void conduct();
   [[nodiscard]] Leader strike(Leader leader);
   void begin_fault(Leader leader);
+  void await_aim(const Outage& outage, const KillAim& aim);
   [[nodiscard]] Leader sit_out_fault(Leader leader);
   void await_calls();
   void end_fault();
@@ -143,7 +154,8 @@ class LongFaultDriver {
   std::optional<Time> healed_at_{};
   std::uint64_t answers_ = 0;
   std::uint32_t due_fault_ = 0;  // of the script's latest call
-  bool is_in_bulk_ = false;      // that call is a bulk write under its fault
+  std::uint32_t due_ms_ = 0;
+  bool is_in_bulk_ = false;  // that call is a bulk write under its fault
   std::optional<Time> bulk_until_{};
   std::uint32_t bulk_failures_ = 0;
   std::vector<OpenOutage> open_{};

@@ -296,6 +296,8 @@ void Runner::Parts::prepare_faults(const Plan& plan, const History* recorded) {
   if (cluster_ != nullptr) {
     cluster_->expect_faults(kinds_of_long_faults(plan), !is_drawn);
     if (plan.long_fault && plan.long_fault->needs_new_cluster) cluster_->replace_at_reset();
+    const auto is_aimed = [](const LongFault& fault) { return fault.aim.has_value(); };
+    if (std::ranges::any_of(long_faults_of(plan), is_aimed)) cluster_->watch_from_reset();
   }
   if (disk() == nullptr) return;
   // A replay gets a new process, as it does in a new campaign.

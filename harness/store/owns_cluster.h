@@ -36,6 +36,8 @@ class OwnsCluster {
   virtual void expect_faults(FaultSet kinds, bool is_replay) = 0;
   /// Whether several such clusters can run side by side.
   [[nodiscard]] virtual bool allows_copies() const = 0;
+  /// From the next `reset` on, the file calls of the nodes are watched.
+  virtual void watch_from_reset() {}
 };
 
 }  // namespace causalcheck

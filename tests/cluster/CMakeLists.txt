@@ -1,3 +1,4 @@
+causalcheck_add_python_test(cluster/aimed_kills_test.py)
 causalcheck_add_python_test(cluster/cluster_file_test.py)
 causalcheck_add_python_test(cluster/deviations_test.py)
 causalcheck_add_python_test(cluster/evidence_of_servers_test.py)

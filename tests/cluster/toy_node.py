@@ -26,7 +26,8 @@ if bug == "needs-aio" and ctypes.CDLL(None).syscall({"x86_64": 206}.get(os.uname
 if after_restart == "never-listens":
     threading.Event().wait()
 log = open(path, "a+")
-os.fsync(os.open(data, os.O_RDONLY))
+directory = os.open(data, os.O_RDONLY)
+os.fsync(directory)
 log.seek(0)
 lines = [line for line in log if line.endswith("]\n") and "\0" not in line]
 values = dict(json.loads(line[line.rindex('["key-'):]) for line in lines if '["key-' in line)
@@ -50,6 +51,19 @@ def append(key: str, value: str | None) -> None:
     except OSError:
         if bug != "ignores-errors":
             os._exit(1)
+
+
+def compact() -> None:
+    target = path if bug == "compacts-in-place" else path + ".new"
+    new = os.open(target, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_APPEND)
+    os.write(new, "".join(json.dumps(row) + "\n" for row in values.items()).encode())
+    os.fsync(new)
+    if bug == "removes-log-first":
+        os.unlink(path)
+    os.rename(target, path)
+    os.dup2(new, log.fileno())
+    os.close(new)
+    os.fsync(directory)
 
 
 def compact_and_exit(*_: object) -> None:
@@ -87,6 +101,8 @@ class Handler(socketserver.StreamRequestHandler):
         if bug == "slow-writes" and value:
             time.sleep(0.02)
         with lock:
+            if key == "compact":
+                compact()
             if bug == "locks-after-a-miss" and not value and key in stored - set(values):
                 open(data + "/missed", "w").close()
             if value and bug == "replies-when-slow":

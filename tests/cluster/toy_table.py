@@ -1,4 +1,7 @@
-"""The clients of toy_node.py as a table. With WHOLE it also lists, counts and deletes, and has connections."""
+"""The clients of toy_node.py as a table. With WHOLE it also lists, counts and deletes, and has connections.
+
+With COMPACTS it has `maintain`.
+"""
 
 import json
 import os
@@ -24,6 +27,8 @@ def keys(prefix=""):
 
 verbs = {"put": lambda key, value: ask("key-" + key, value), "get": lambda key: ask("key-" + key)}
 more = {}
+if "COMPACTS" in os.environ:
+    verbs["maintain"] = lambda: ask("compact")
 if "WHOLE" in os.environ:
     verbs |= {"delete": lambda key: ask("key-" + key, None), "list": keys, "size": lambda: len(keys()),
               "delete_prefix": lambda prefix: [ask("key-" + key, None) for key in keys(prefix)]}

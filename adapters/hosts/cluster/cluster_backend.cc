@@ -260,12 +260,14 @@ Result<void> ClusterBackend::reset(const RunInfo& run) {
     is_spent_ = is_spent_ || failure_ || (nodes_ != nullptr && nodes_->sanitizer_report());
     failure_.reset();
   }
-  is_spent_ = is_spent_ || (program_ != nullptr && program_->api().needs_new_store());
+  is_spent_ = is_aiming_.exchange(false) || is_spent_ ||
+              (program_ != nullptr && program_->api().needs_new_store());
   has_lost_power_ = false;
   const bool was_disturbed = disturbed_.exchange(false);
   file_system_ = run.power_loss.value_or(file_system_);
   const bool is_watched = nodes_ != nullptr && nodes_->is_watched();
-  const bool needs_watch = run.power_loss || expected_.contains(FaultKind::kIoError) ||
+  const bool needs_watch = run.power_loss || has_aimed_kills_ ||
+                           expected_.contains(FaultKind::kIoError) ||
                            expected_.contains(FaultKind::kSlowDisk);
   Result<void> ready;
   if (nodes_ == nullptr || is_spent_ || is_upgraded_ || nodes_->died() ||

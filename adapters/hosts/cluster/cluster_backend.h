@@ -123,6 +123,7 @@ class ClusterBackend : public Backend,
     return nodes_ == nullptr ? std::nullopt : nodes_->starved_node();
   }
   void replace_at_reset() override { is_spent_ = true; }
+  void watch_from_reset() override { has_aimed_kills_ = true; }
   void expect_faults(FaultSet kinds, bool is_replay) override;
   [[nodiscard]] bool allows_copies() const override {
     return file_.parallel && facts_.why_no_cuts.empty();
@@ -150,6 +151,8 @@ class ClusterBackend : public Backend,
   [[nodiscard]] FailoverTraits failover_traits() const override { return facts_.traits; }
   [[nodiscard]] Result<std::string> leader() override;
   [[nodiscard]] Result<std::string> leader_within(Time wait) override;
+  void aim_outage(const Outage& outage, const KillAim& aim) override;
+  [[nodiscard]] bool has_reached_aim() const override;
   [[nodiscard]] Result<void> begin_outage(const Outage& outage) override;
   [[nodiscard]] Result<void> end_outage(const Outage& outage) override;
   [[nodiscard]] std::string last_losses() const override;
@@ -203,6 +206,8 @@ class ClusterBackend : public Backend,
   bool is_upgraded_ = false;
   bool may_be_damaged_ = false;  // its files
   FaultSet expected_{};
+  bool has_aimed_kills_ = false;
+  std::atomic<bool> is_aiming_{false};       // a node may stop at a file call, or has done so
   std::uint32_t slow_leader_answers_ = 0;    // in a row
   std::atomic<bool> has_lost_power_{false};  // since the last reset
   std::atomic<bool> disturbed_{false};       // by a fault, since the last reset

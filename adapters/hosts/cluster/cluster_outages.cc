@@ -12,6 +12,7 @@
 #include "harness/run/recovery.h"
 #include "harness/run/retries.h"
 #include "harness/run/schedule/steady_runtime.h"
+#include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
 
@@ -59,7 +60,7 @@ Result<void> ClusterBackend::lose_power(std::string_view node, Runtime& runtime)
 Result<void> ClusterBackend::cut_power(const Outage& outage) {
   const PowerCut cut = draw_power_cut(choices_of(*outage.runtime), file_system_);
   has_lost_power_ = true;
-  std::string losses;
+  std::string losses = last_losses();
   Result<void> done = for_each_node(outage, [&](const std::string& node) -> Result<void> {
     const Result<std::string> lost = nodes_->data(index_of(node)).lose_power(cut);
     if (lost.has_error()) return lost.error();
@@ -74,6 +75,20 @@ Result<void> ClusterBackend::cut_power(const Outage& outage) {
 std::string ClusterBackend::last_losses() const {
   const std::lock_guard lock(mutex_);
   return losses_;
+}
+
+void ClusterBackend::aim_outage(const Outage& outage, const KillAim& aim) {
+  is_aiming_ = true;
+  const KillPoint point{.calls = aim.calls,
+                        .from_rename = aim.from == KillAim::From::kRename,
+                        .from_creation = aim.from == KillAim::From::kCreation};
+  for (const std::string& node : outage.nodes) nodes_->data(index_of(node)).aim(point, nullptr);
+}
+
+bool ClusterBackend::has_reached_aim() const {
+  return std::ranges::any_of(nodes(), [this](const std::string& node) {
+    return nodes_->data(index_of(node)).is_frozen();
+  });
 }
 
 Result<void> ClusterBackend::begin_outage(const Outage& outage) {
@@ -112,10 +127,14 @@ Result<void> ClusterBackend::end_outage(const Outage& outage) {
 Result<void> ClusterBackend::kill(const Outage& outage) {
   const bool loses_power = outage.kind == FaultKind::kPowerLoss;
   Outage slow;
+  std::string places;
   const Result<void> paused = for_each_node(outage, [&](const std::string& node) -> Result<void> {
     constexpr std::chrono::milliseconds kWriteWait{100};
     WatchedFolder& data = nodes_->data(index_of(node));
-    if (data.is_slow()) {
+    const std::optional<std::string> place = data.disarm();
+    if (place)
+      places += fmt::format("{}{} was killed {}", places.empty() ? "" : "; ", node, *place);
+    if (place || data.is_slow()) {
       data.freeze();
       slow.nodes.push_back(node);
       return {};
@@ -125,6 +144,11 @@ Result<void> ClusterBackend::kill(const Outage& outage) {
   });
   switch_virtual_power(outage, false);
   for (const std::string& node : outage.nodes) nodes_->kill(index_of(node));
+  is_aiming_ = false;
+  {
+    const std::lock_guard lock(mutex_);
+    losses_ = std::move(places);
+  }
   if (paused.has_value() && loses_power) return cut_power(outage);
   const Result<void> thawed = for_each_node(slow, [this](const std::string& node) {
     return nodes_->data(index_of(node)).keep_everything();

@@ -478,7 +478,7 @@ bool WatchedCalls::admit(const FileCall& call, const std::string& target,
   is_frozen = true;
   if (std::exchange(point, std::nullopt)) {
     held_call = (held_write ? "during " : "before ") + text();
-    killing = std::async(std::launch::async, kill);
+    if (kill) killing = std::async(std::launch::async, kill);
   }
   killed.notify_all();
   return false;
@@ -487,7 +487,10 @@ bool WatchedCalls::admit(const FileCall& call, const std::string& target,
 bool WatchedCalls::reaches_point(const FileCall& call, std::uint32_t counts_as) {
   if (!point) return false;
   if (call.kind == Kind::kRename || call.kind == Kind::kRemove) point->from_rename = false;
-  if (point->from_rename) return false;
+  if (call.kind == Kind::kOpen || call.kind == Kind::kCreate || call.kind == Kind::kResize ||
+      call.kind == Kind::kTruncatePath)
+    point->from_creation = false;
+  if (point->from_rename || point->from_creation) return false;
   if (point->calls < counts_as) return true;
   point->calls -= counts_as;
   return false;

@@ -235,6 +235,11 @@ void WatchedFolder::freeze() {
   impl_->is_frozen = true;
 }
 
+bool WatchedFolder::is_frozen() const {
+  const std::lock_guard lock(impl_->mutex);
+  return impl_->is_frozen;
+}
+
 bool WatchedFolder::hold_synchronous_write(std::chrono::nanoseconds limit) {
   std::unique_lock lock(impl_->mutex);
   if (!impl_->writes_synchronously) return false;

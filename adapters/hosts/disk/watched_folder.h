@@ -26,6 +26,7 @@ struct KillPoint {
   bool from_rename = false;  // they are counted from the next rename or removal
   /// A synchronous write counts as two calls, a write and its sync, and the kill falls inside it.
   bool tears = false;
+  bool from_creation = false;  // they are counted from the next creation or truncation
 };
 
 /// SIGSTOP, SIGCONT, SIGTERM or SIGKILL, which CausalCheck itself sends to a store.
@@ -74,7 +75,7 @@ class WatchedFolder {
   void refuse_async_io(bool refuses);
   [[nodiscard]] bool has_refused_async_io() const;
 
-  /// At `point`, holds that call and all later ones, and calls `kill` from another thread.
+  /// At `point`, holds that call and all later ones, and calls `kill`, if any, from another thread.
   void aim(KillPoint point, std::function<void()> kill);
   /// Waits until the point is reached, no file call has come for `quiet`, or `limit` has passed.
   void await_kill(std::chrono::nanoseconds quiet, std::chrono::nanoseconds limit);
@@ -84,6 +85,7 @@ class WatchedFolder {
   /// Holds all later calls, so that no process of the store can save anything when another one
   /// dies.
   void freeze();
+  [[nodiscard]] bool is_frozen() const;
   /// If the store makes synchronous writes, waits up to `limit` for the next one, and holds it and
   /// all later calls. If that happened, the caller kills the store, and `lose_power` can tear it.
   [[nodiscard]] bool hold_synchronous_write(std::chrono::nanoseconds limit);

@@ -257,7 +257,8 @@ ScriptEntry bare_call(const ScriptEntry& entry) {
 }
 
 /// The last writes up to the first involved one, and the maintenance from there until `fault`.
-CallScript calm_writes(const CallScript& script, std::uint32_t fault) {
+/// If that `is_aimed`, the calls that it waits for stay due at its trigger.
+CallScript calm_writes(const CallScript& script, std::uint32_t fault, bool is_aimed) {
   constexpr std::ptrdiff_t kCallsMax = 32;
   CallScript calls;
   bool is_after_write = false;
@@ -267,9 +268,13 @@ CallScript calm_writes(const CallScript& script, std::uint32_t fault) {
     if (is_after_write && (is_in_fault || entry.invocation.verb == ApiVerb::kSettle)) break;
     const ApiVerbRow& row = row_of(entry.invocation.verb);
     const bool changes = row.group == ApiGroup::kUpkeep || (row.writes && !is_after_write);
-    const bool repeats = !calls.empty() && calls.back().invocation == entry.invocation;
+    ScriptEntry call = bare_call(entry);
+    if (is_aimed && is_after_write && entry.due_fault == fault && entry.due_ms == kDueAtTrigger)
+      call.due_ms = kDueAtTrigger;
+    const bool repeats = !calls.empty() && calls.back().invocation == call.invocation &&
+                         calls.back().due_ms == call.due_ms;
     if (entry.is(Verb::kInvoke) && changes && !repeats && !entry.invocation.on.is_number())
-      calls.push_back(bare_call(entry));
+      calls.push_back(std::move(call));
     is_after_write = is_after_write || entry.is_involved;
   }
   calls.erase(calls.begin(), calls.end() - std::min(std::ssize(calls), kCallsMax));
@@ -304,7 +309,7 @@ std::vector<PlanAndScript> calm_slices(const Plan& plan, const CallScript& scrip
       continue;
     for (const CallScript& some : {on_keys_of_failure(script), script}) {
       PlanAndScript slice = with_only({fault}, plan, {});
-      slice.script = calm_writes(some, fault);
+      slice.script = calm_writes(some, fault, faults[fault].aim.has_value());
       slice.script.push_back(after_only_fault(bare_call(*read)));
       slice.script = as_they_stand(std::move(slice.script));
       if (slice.script.size() < script.size()) slices.push_back(std::move(slice));

@@ -279,6 +279,10 @@ bool can_be_overlapped(const LongFault& fault) {
          fault.kind == to_string(FaultKind::kSlowDisk);
 }
 
+bool can_be_aimed(const LongFault& fault) {
+  return !fault.overlaps && !(faults_of({fault.kind}) & kKills).empty();
+}
+
 Attempt<void> validate(const LongFault& fault) {
   constexpr FaultSet kOfNodes =
       kKills | kOnlyLongFaults | FaultSet{FaultKind::kPartition, FaultKind::kPause};
@@ -299,6 +303,9 @@ Attempt<void> validate(const LongFault& fault) {
   }
   if (fault.overlaps && !kKills.contains(*kind)) {
     return Refusal::because("only a crash or a power-loss overlaps the long fault before it");
+  }
+  if (fault.aim && !can_be_aimed(fault)) {
+    return Refusal::because("only a crash or a power-loss that overlaps no other fault has an aim");
   }
   if (std::max(fault.length_ms, fault.recovery_ms) > kLongFaultMaxMs) {
     return Refusal::because(

@@ -16,6 +16,9 @@ namespace causalcheck {
 inline constexpr std::array<std::string_view, 7> kLongFaultTargets{
     "leader", "follower", "minority", "one-way", "bridge", "all", "same"};
 
+/// Those of KillAim::From.
+inline constexpr std::array<std::string_view, 3> kKillAimStarts{"trigger", "creation", "rename"};
+
 /// The targets that a sequence gives to faults of `kind`, in the order of their turns.
 [[nodiscard]] std::vector<LongFault::Target> long_fault_targets(FaultKind kind, bool cuts_links,
                                                                 bool stops_all, std::size_t nodes);
@@ -39,6 +42,8 @@ void draw_long_faults(const PlanOptions& options, Plan& plan);
 
 /// Whether the next fault may begin while `fault` is in effect.
 [[nodiscard]] bool can_be_overlapped(const LongFault& fault);
+/// Whether it may have a KillAim.
+[[nodiscard]] bool can_be_aimed(const LongFault& fault);
 
 /// Errors: a kind that no node can undergo, a target that does not fit it, a time out of range.
 [[nodiscard]] Attempt<void> validate(const LongFault& fault);

@@ -94,6 +94,17 @@ inline constexpr std::uint32_t kLongFaultPicks = 840;
 inline constexpr std::uint32_t kLongFaultMaxMs = 600'000;
 inline constexpr std::uint32_t kLongFaultsMax = 64;  // of one run
 
+/// The file call of a node before which a crash or power loss comes. If the script gets to a call
+/// that is due after the fault first, the fault comes then.
+struct KillAim {
+  /// Where the count begins: at once, at the next call that creates or truncates a file, or at the
+  /// next rename or removal.
+  enum class From : std::uint8_t { kTrigger, kCreation, kRename };
+  From from = From::kTrigger;
+  std::uint32_t calls = 0;  // so many calls that change or sync files still run
+  bool operator==(const KillAim&) const = default;
+};
+
 /// A fault of the nodes that outlasts an election. docs/reference/clusters.md describes the
 /// targets.
 struct LongFault {
@@ -118,6 +129,7 @@ struct LongFault {
   bool overlaps = false;           // it begins while the fault before it is in effect
   bool is_graceful = false;        // an upgrade stops the nodes with SIGTERM
   bool needs_new_cluster = false;  // the run that has it begins on one
+  std::optional<KillAim> aim{};
   bool operator==(const LongFault&) const = default;
 };
 

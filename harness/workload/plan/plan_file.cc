@@ -84,6 +84,10 @@ Json long_fault_to_json(const LongFault& fault) {
   if (fault.overlaps) json["overlaps"] = true;
   if (fault.is_graceful) json["graceful"] = true;
   if (fault.needs_new_cluster) json["new_cluster"] = true;
+  if (fault.aim) {
+    json["aim"] = {{"from", kKillAimStarts[static_cast<std::size_t>(fault.aim->from)]},
+                   {"calls", fault.aim->calls}};
+  }
   return json;
 }
 
@@ -209,6 +213,15 @@ void read_strategy(JsonMembers<> json, Strategy& strategy) {
   json.expect_no_more();
 }
 
+void read_kill_aim(JsonMembers<> json, KillAim& aim) {
+  if (const JsonNode from = json["from"]) {
+    const std::vector<std::string> names(kKillAimStarts.begin(), kKillAimStarts.end());
+    aim.from = static_cast<KillAim::From>(from.index_in(names));
+  }
+  json["calls"].read(aim.calls);
+  json.expect_no_more();
+}
+
 void read_long_fault(JsonMembers<> json, LongFault& fault) {
   json["kind"].read(fault.kind);
   if (const JsonNode target = json["target"]) {
@@ -223,6 +236,7 @@ void read_long_fault(JsonMembers<> json, LongFault& fault) {
   fault.overlaps = json["overlaps"].flag();
   fault.is_graceful = json["graceful"].flag();
   fault.needs_new_cluster = json["new_cluster"].flag();
+  if (const JsonNode aim = json["aim"]) read_kill_aim(JsonMembers(aim), fault.aim.emplace());
   json.expect_no_more();
 }
 

@@ -22,6 +22,7 @@
 #include "harness/workload/table/fault_draws.h"
 #include "harness/workload/table/fill_draws.h"
 #include "harness/workload/table/handle_draws.h"
+#include "harness/workload/table/kill_draws.h"
 #include "harness/workload/table/life_draws.h"
 #include "harness/workload/table/maelstrom_draws.h"
 #include "harness/workload/table/method_draws.h"
@@ -77,6 +78,7 @@ class ApiScriptMaker {
     if (plan_.script.empty()) make_run(wanted);
     faults_.finish();
     add_calls_of_cluster(parts(), options_);
+    aim_kills(parts(), options_.long_faults);
     if (menu_.offer.network) add_network(workload);
   }
 
