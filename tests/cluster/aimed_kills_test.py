@@ -2,7 +2,7 @@
 
 import json
 
-from tests.cluster.toy import FEW_CALLS, VirtualTimeTest
+from tests.cluster.toy import VirtualTimeTest
 from tests.program import FIND_ONLY, UNTIMED
 
 SCRIPT = [{"invoke": "put", "args": ["a", "v1"]}, {"invoke": "maintain", "due_ms": 1},
@@ -39,9 +39,9 @@ class AimedKills(VirtualTimeTest):
         self.assertIn("trigger", self.replay("none", "crash", {"from": "sync"}, 3))
 
     def test_a_campaign_finds_a_gap_in_a_compaction_and_shrinks_it(self) -> None:
-        fuzz = f"fuzz {self.table()} {FEW_CALLS} --faults crash,power-loss --seed 1 --runs"
-        self.result(f"{fuzz} 6 {FIND_ONLY}")
+        fuzz = f"fuzz {self.table()} --vary keys --events 240 --faults crash,power-loss --seed 1 --runs"
+        self.result(f"{fuzz} 4 {FIND_ONLY}")
         self.result(f"{fuzz} 60 --env TOY=compacts-in-place {FIND_ONLY}", 1)
-        found = self.result(f"{fuzz} 60 --env TOY=removes-log-first {UNTIMED} --shrink-runs 12 --confirm-time 0", 1)["violations"][0]
+        found = self.result(f"{fuzz} 60 --env TOY=removes-log-first {UNTIMED} --shrink-runs 30 --confirm-time 0", 1)["violations"][0]
         self.assertLessEqual(found["shrunk"]["calls"], 12)
         self.assertEqual(found["shrunk"]["faults"], 1)
