@@ -101,12 +101,12 @@ class Campaigns(SimulationCase):
         self.assertIn("fails still", self.sh(f"causalcheck fuzz 'exec:BUG=first-index {BLOBS}' --corpus corpus --seed 1 --runs 1", 1))
 
     def test_a_long_call_is_held_at_each_of_its_points(self):
-        fuzz = f"fuzz 'exec:python3 -S {SOURCE}/tests/simulation/late_commit.py' {ONLY_SMALL} --runs 400 --faults drop-answer {FIND_ONLY}"
+        fuzz = f"fuzz 'exec:python3 -S {SOURCE}/tests/simulation/late_commit.py' {ONLY_SMALL} --runs 1600 --faults drop-answer {FIND_ONLY}"
         small = self.result(fuzz)["small_programs"]
         self.assertEqual((small["points_held"], small["points_seen"]), (26, 26))
         self.env["BUG"] = "1"
         seed = self.result(fuzz, 1)["violations"][0]["seed"]
-        self.result(fuzz.replace(ONLY_SMALL, f"--seed {seed} --vary keys").replace("--runs 400", "--runs 1"), 1)
+        self.result(fuzz.replace(ONLY_SMALL, f"--seed {seed} --vary keys").replace("--runs 1600", "--runs 1"), 1)
 
     def test_gates_in_python_are_held_too(self):
         said = self.sh(f"causalcheck fuzz 'exec:BUG=racy python3 -S {SOURCE}/fixtures/api/counter.py' {ONLY_SMALL} --runs 3000 --shrink-time 0", 1)

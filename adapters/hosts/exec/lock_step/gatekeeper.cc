@@ -225,7 +225,7 @@ void Gatekeeper::take_turn(Lane& lane) {
   open(lane, *ready[runtime_.choose(static_cast<std::uint32_t>(ready.size()))]);
 }
 
-void Gatekeeper::decide_fate(const Lane& lane, Gate& gate) {
+void Gatekeeper::decide_fate(Lane& lane, Gate& gate) {
   const auto aimed = lane.request == 0 ? aimed_.end() : aimed_.find(lane.fiber);
   const AimedCall::AtGate at =
       aimed == aimed_.end() ? AimedCall::AtGate{} : aimed->second.reach(gate.report, faults_);
@@ -236,7 +236,14 @@ void Gatekeeper::decide_fate(const Lane& lane, Gate& gate) {
                                : faults_.draw(gate.report, lane.request != 0, now(), at.fault));
   gate.held_until = now() + fate.first_hold;
   points_.points_seen |= at.points;
-  if (aimed != aimed_.end() && aimed->second.hold()) points_.gates = aimed->second.gates_of_hold();
+  if (lane.request != 0 && gate.report.kind == GateReport::Kind::kWrite)
+    writes_max_ = std::max(writes_max_, ++lane.writes);
+  if (aimed != aimed_.end() && aimed->second.hold()) {
+    // A fault may end the call early, so the longest call so far stands in for its length.
+    const bool may_end = at.fault && aimed->second.hold()->counts_writes;
+    points_.gates =
+        std::max({points_.gates, aimed->second.gates_of_hold(), may_end ? writes_max_ : 0});
+  }
   if (holds || (at.is_hold && at.fault)) points_.points_held |= at.point;
   if (!holds) return;
   hold_.gate = gate.report.id;

@@ -58,6 +58,7 @@ class Gatekeeper {
     Time since{};               // from when its wait for a turn counts
     Time ready_at{};            // Time::max() while it has nothing to do
     bool is_parked = false;
+    std::uint32_t writes = 0;  // the gates of that kind that it has reached
   };
 
   /// The ScriptHold of the latest call that has one.
@@ -81,7 +82,7 @@ class Gatekeeper {
   void take_turn(Lane& lane);
   void open(Lane& lane, Gate& gate);
   [[nodiscard]] bool is_alone(const Lane& lane, std::uint64_t gate);
-  void decide_fate(const Lane& lane, Gate& gate);
+  void decide_fate(Lane& lane, Gate& gate);
   void enter_hold(Hold::State state, Time until);
   void sit_out_pause();
   void wait(Lane& lane, Time until);
@@ -107,6 +108,7 @@ class Gatekeeper {
   std::map<FiberId, AimedCall> aimed_{};
   Hold hold_{};
   SimulatedWork points_{};
+  std::uint32_t writes_max_ = 0;  // of a call
   std::uint64_t timers_fired_ = 0;
 };
 
