@@ -64,6 +64,14 @@ class Kept(Failures):
             self.assertIn("other timing", self.sh(f"causalcheck {command}", 1, **changed))
         self.assertIn("passes now", self.in_test(BROADCAST, 0, CHANGE="later-send"))
 
+    def test_a_shrunk_failure_has_one_exact_delay_and_the_first_client_of_each_node(self):
+        self.env["BUG"] = "skips-gaps"
+        found = self.result(f"fuzz '{BROADCAST}' --seed 1 --runs 5000 --jobs 1 --shrink-time 10m --confirm-time 0", 1)["violations"][0]
+        script = json.loads(self.read(f"{found['artifact']}/shrunk/plan.json"))["script"]
+        self.assertEqual([entry.get("count") for entry in script if "network" in entry], [1], script)
+        self.assertLessEqual({entry.get("client", "A") for entry in script}, set("ABC"))
+        self.sh(f"causalcheck replay {found['artifact']}/shrunk/plan.json --times 1", 1, CHANGE="fourth-node")
+
     TWO_BUGS = API + """serve((env) => env.nodes(2, (node) => {
       let rows = new Map();
       const served = (verb) => (...args) => { if (node.id) throw new Rejected(); return verb(...args); };

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <bit>
+#include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -11,6 +13,7 @@
 #include "harness/shrink/scripts/periods.h"
 #include "harness/shrink/scripts/point_scripts.h"
 #include "harness/shrink/scripts/script_edits.h"
+#include "harness/shrink/scripts/variations.h"
 #include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
@@ -64,7 +67,6 @@ std::vector<ScriptEntry> plainer_network_entries(const ScriptEntry& entry, std::
       entry.invocation.verb != ApiVerb::kDrain) {
     add().timing.wait_ms.reset();
     add().timing.tries_once = false;
-    add().client = client_label(client_index(entry.client).value_or(0) % nodes);
   }
   const NetworkChange& change = entry.change;
   const bool is_of_network = change.target == NetworkChange::Target::kNetwork;
@@ -104,6 +106,52 @@ std::vector<ScriptEntry> plainer_network_entries(const ScriptEntry& entry, std::
   return all;
 }
 
+// The first client of each node is at the same node in a store with more nodes, too.
+void use_first_clients(ScriptTrials& trials, std::uint32_t nodes) {
+  std::set<std::string> clients;
+  for (const ScriptEntry& entry : trials.script()) {
+    if (entry.is(Verb::kInvoke)) clients.insert(entry.client);
+  }
+  for (const std::string& client : clients) {
+    const std::string first = client_label(client_index(client).value_or(0) % nodes);
+    if (first == client) continue;
+    CallScript renamed = trials.script();
+    for (ScriptEntry& entry : renamed) {
+      if (entry.client == client) entry.client = first;
+    }
+    trials.attempt(renamed);
+  }
+}
+
+// Random delays need calls that only use up the harmless ones, and any change of the store deals
+// them anew. So this tries to hold back a single message in their place, of each later call in
+// turn.
+void make_delay_exact(ScriptTrials& trials, std::uint32_t nodes) {
+  constexpr std::uint32_t kOtherTimings = 4;
+  const CallScript script = trials.script();
+  const auto random =
+      std::ranges::find_if(script, [](const ScriptEntry& one) { return one.change.varies; });
+  if (random == script.end()) return;
+  ScriptEntry exact = *random;
+  exact.change.varies = false;
+  exact.change.count = 1;
+  const auto place = static_cast<std::size_t>(random - script.begin());
+  const CallScript calm = without_keeping_time(script, place, 1);
+  for (std::size_t call = place; call < settle_in(calm); ++call) {
+    if (!calm[call].writes()) continue;
+    Plan plan = trials.base();
+    plan.script = calm;
+    NetworkTiming& timing = plan.script[call].timing;
+    exact.timing = {.after_ms = std::exchange(timing.after_ms, 0)};
+    plan.script.insert(plan.script.begin() + static_cast<std::ptrdiff_t>(call), exact);
+    plan.script = as_they_stand(std::move(plan.script));
+    if (trials.attempt(plan.script)) return;
+    for (std::uint32_t round = 0; round < kOtherTimings; ++round) {
+      if (trials.attempt(varied_on_network(plan, nodes, round).script)) return;
+    }
+  }
+}
+
 }  // namespace
 
 void reduce_network_script(ScriptTrials& trials, std::uint32_t nodes) {
@@ -137,10 +185,13 @@ void reduce_network_script(ScriptTrials& trials, std::uint32_t nodes) {
       });
     }
     if (before != trials.script()) continue;
+    use_first_clients(trials, nodes);
     for (std::size_t place = size(); place-- > 0;) {
       while (size() > 0 && make_plainer(place)) {
       }
     }
+    if (before == trials.script() && size() <= kEntriesTriedInPairs)
+      make_delay_exact(trials, nodes);
   }
 }
 
