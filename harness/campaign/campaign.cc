@@ -545,7 +545,9 @@ CampaignResult Campaign::collect() {
     for (const auto& [kind, violation] : job->found) {
       FoundViolation& into = found[kind];
       const std::uint64_t runs = into.runs + violation.runs;
+      const std::string to_accept = into.to_accept + violation.to_accept;
       if (into.runs == 0 || violation.seed < into.seed) into = violation;
+      add_lines_to_accept(to_accept, into.to_accept);
       into.runs = runs;
     }
     for (std::size_t i = 0; i < kGuaranteeCount; ++i) result.examples[i].merge(job->examples[i]);

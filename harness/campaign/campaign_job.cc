@@ -20,16 +20,16 @@ FoundViolation* CampaignJob::add_violation(const CampaignOptions& options, Worke
     examples[static_cast<std::size_t>(id)].add(seed, [&] { return worker.describe(*one); });
   }
   FoundViolation& first = found[fingerprint(*broken)];
+  if (!options.known_file.empty()) {
+    const auto say = [&](const Violation& one) { return worker.describe(one).sentence; };
+    add_lines_to_accept(lines_to_accept(report, say), first.to_accept);
+  }
   if (++first.runs > 1) return nullptr;  // a job's seeds ascend: the first one is the lowest
   first.guarantee = broken->guarantee;
   first.fingerprint = fingerprint(*broken);
   first.cause = broken->cause;
   if (!first.cause.empty() || broken->needed_faults) first.kind = kind_fingerprint(*broken);
   first.sentence = worker.describe(*broken).sentence;
-  if (!options.known_file.empty()) {
-    first.to_accept = lines_to_accept(
-        report, [&](const Violation& violation) { return worker.describe(violation).sentence; });
-  }
   return &first;
 }
 

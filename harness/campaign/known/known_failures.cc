@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
+#include <sstream>
 #include <tuple>
 #include <utility>
 
@@ -224,6 +225,14 @@ std::string lines_to_accept(const Report& report,
     for (const Violation& other : report[first->guarantee].others) add(other);
   }
   return lines;
+}
+
+void add_lines_to_accept(const std::string& more, std::string& lines) {
+  std::istringstream input(more);
+  for (std::string line; std::getline(input, line);) {
+    if (('\n' + lines).find('\n' + line.substr(0, line.find(' '))) == std::string::npos)
+      lines += line + '\n';
+  }
 }
 
 }  // namespace causalcheck

@@ -53,6 +53,9 @@ void accept_known(std::vector<KnownFailure>& known, Report& report, std::uint64_
 /// The same, with the sentence for each violation from `say`.
 [[nodiscard]] std::string lines_to_accept(const Report& report,
                                           const std::function<std::string(const Violation&)>& say);
+/// Appends those of `more` whose fingerprint `lines` lacks. Runs of one kind may break further
+/// guarantees, and each of those needs its line.
+void add_lines_to_accept(const std::string& more, std::string& lines);
 
 /// Whether its last day is past by now (UTC).
 [[nodiscard]] bool has_expired(const KnownFailure& known);

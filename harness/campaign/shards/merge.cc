@@ -46,7 +46,9 @@ void add_findings(CampaignResult& all, const CampaignResult& shard, bool counts)
       continue;
     }
     const std::uint64_t runs = same->runs + (counts ? found.runs : 0);
+    const std::string to_accept = same->to_accept + found.to_accept;
     if (order(found) < order(*same)) *same = found;
+    add_lines_to_accept(to_accept, same->to_accept);
     same->runs = runs;
   }
   for (std::size_t i = 0; i < kGuaranteeCount; ++i) all.examples[i].merge(shard.examples[i]);

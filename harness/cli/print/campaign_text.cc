@@ -216,7 +216,7 @@ std::string known_lines(const CampaignResult& result, const std::string& file) {
       const bool is_listed = std::any_of(
           result.known.begin(), result.known.end(),
           [&](const KnownFailure& known) { return line.starts_with(known.fingerprint); });
-      if (!is_listed) others += line + '\n';
+      if (!is_listed) add_lines_to_accept(line, others);
     }
   }
   if (others.empty()) return text;
