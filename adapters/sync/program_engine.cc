@@ -176,9 +176,7 @@ class ProgramReplica final : public Replica {
   Attempt<void> transact(const std::vector<Write>& writes) override {
     std::vector<std::string> edits;
     edits.reserve(writes.size());
-    for (const Write& write : writes) {
-      edits.push_back(format_.add(JsonObject().text("do", name_of(write.act)), write).str());
-    }
+    for (const Write& write : writes) edits.push_back(edit_json(write));
     return process_.ask("transact", now().json("edits", json_list(edits)));
   }
 
@@ -187,15 +185,20 @@ class ProgramReplica final : public Replica {
   Attempt<View> read() override {
     View view;
     by_events_.reset();
+    published_.clear();
     const Attempt<void> asked = process_.ask("read", now(), [&](const JsonValue& answer) {
       view = answer["shows"].view(format_.shape);
       if (answer["by_events"]) by_events_ = answer["by_events"].view(format_.shape);
+      if (!answer["published"]) return;
+      for (const JsonValue& one : answer["published"].list(kPublishedMax))
+        published_.push_back(one.view(format_.shape));
     });
     if (!asked) return asked.error();
     return view;
   }
 
   std::optional<View> by_events() const override { return by_events_; }
+  std::vector<View> published() const override { return published_; }
 
   Attempt<void> flush() override { return process_.ask("flush", now()); }
 
@@ -212,6 +215,18 @@ class ProgramReplica final : public Replica {
     return process_.ask("sync", request);
   }
 
+  Attempt<void> begin_sync() override {
+    if (auto set = set_server_clock_(); !set) return set;
+    return process_.ask("begin_sync", now());
+  }
+
+  Attempt<bool> write_in_sync(const Write& write, std::uint32_t ms) override {
+    if (auto set = set_server_clock_(); !set) return set.error();
+    return succeeds("write_in_sync", now().json("edit", edit_json(write)).number("after_ms", ms));
+  }
+
+  Attempt<bool> end_sync() override { return succeeds("end_sync", now()); }
+
   Attempt<Messages> connect(const std::string& peer, bool partly) override {
     return talk("connect", now().text("peer", peer).flag("partly", partly));
   }
@@ -222,6 +237,18 @@ class ProgramReplica final : public Replica {
 
  private:
   JsonObject now() { return calendar_.request_at(clock_); }
+
+  [[nodiscard]] std::string edit_json(const Write& write) const {
+    return format_.add(JsonObject().text("do", name_of(write.act)), write).str();
+  }
+
+  Attempt<bool> succeeds(const std::string& what, const JsonObject& request) {
+    bool has_failed = false;
+    const Attempt<void> asked = process_.ask(
+        what, request, [&](const JsonValue& answer) { has_failed = answer["failed"].flag(); });
+    if (!asked) return asked.error();
+    return !has_failed;
+  }
 
   Attempt<Messages> talk(const std::string& what, const JsonObject& request) {
     Messages said;
@@ -237,6 +264,7 @@ class ProgramReplica final : public Replica {
   WriteFormat format_;
   std::set<Extra> extras_;
   std::optional<View> by_events_{};
+  std::vector<View> published_{};
   Calendar& calendar_;
   const WallClock& clock_;
   std::function<Attempt<void>()> set_server_clock_;
@@ -245,7 +273,7 @@ class ProgramReplica final : public Replica {
 Abilities abilities_in(const JsonValue& hello) {
   hello.expect_only({"sync_protocol", "documents", "server", "stores", "moves", "claims",
                      "loses_messages", "syncs_partly", "refuses", "clock_bound_ms", "exchanges",
-                     "nests", "text_unit"});
+                     "nests", "text_unit", "overlaps"});
   static_cast<void>(hello["sync_protocol"].number(1, 1));
   Abilities can{hello["documents"].words<Shape>(), hello["server"].flag(),
                 !hello["stores"] || hello["stores"].flag(), hello["moves"].flag()};
@@ -258,6 +286,8 @@ Abilities abilities_in(const JsonValue& hello) {
   can.promises = {hello["claims"].words<Guarantee>(), hello["loses_messages"].flag()};
   if (const JsonValue ms = hello["clock_bound_ms"]) can.clock_bound_ms = ms.number(0, 365 * kDayMs);
   if (const JsonValue rounds = hello["exchanges"]) can.exchanges = rounds.number(2, 100);
+  // Between peers that takes no further request.
+  can.overlaps = hello["overlaps"] ? hello["overlaps"].flag() : !can.has_server;
   if (hello["syncs_partly"].flag() || !can.has_server) can.faults.insert(Fault::kPartialSync);
   if (can.stores) can.faults.insert(Fault::kCrash);
   if (can.stores && can.clock_bound_ms > 0) can.faults.insert(Fault::kClockBack);

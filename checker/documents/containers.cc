@@ -47,7 +47,10 @@ Event bare(const Event& event) {
           .refused = event.refused,
           .peer = event.peer,
           .partly = event.partly,
-          .by = event.by};
+          .by = event.by,
+          .part = event.part,
+          .during_sync = event.during_sync,
+          .failed = event.failed};
 }
 
 /// Adds what `write`, the event at `now`, does to the container.
@@ -66,10 +69,22 @@ void add_write(const Event& write, std::size_t now, Shape shape, ContainerHistor
   } else {
     std::size_t at = write.at;
     for (Entry& character : text_view(write.entry.key)) {
-      events.push_back({write.act, write.replica, std::move(character), at++});
+      Event& one = events.emplace_back(bare(write));
+      one.entry = std::move(character);
+      one.at = at++;
     }
   }
   part.origins.resize(events.size(), now);
+}
+
+/// The entries of the container at `path`, without what is inside them. None if it is not there.
+std::optional<View> flat_view(const View& document, Shape shape, const Path& path, Shape wanted) {
+  const std::optional<Container> container = container_at(document, shape, path);
+  if (!container || container->shape != wanted) return std::nullopt;
+  View view;
+  for (const Entry& entry : *container->view)
+    view.push_back({entry.key, entry.value, entry.container});
+  return view;
 }
 
 ContainerHistory history_of(const History& whole, const Path& path, const Lifetime& lifetime) {
@@ -87,11 +102,14 @@ ContainerHistory history_of(const History& whole, const Path& path, const Lifeti
     }
     if (now < lifetime.begin) continue;
     for (const Shown& shown : event.shows) {
-      const std::optional<Container> container = container_at(shown.view, whole.shape, path);
-      if (!container || container->shape != lifetime.shape) continue;
-      View& view = part.history.events.back().shows.emplace_back(Shown{shown.replica}).view;
-      for (const Entry& entry : *container->view) {
-        view.push_back({entry.key, entry.value, entry.container});
+      const std::optional<View> view = flat_view(shown.view, whole.shape, path, lifetime.shape);
+      if (!view) continue;
+      Shown& flat_shown =
+          part.history.events.back().shows.emplace_back(Shown{shown.replica, *view});
+      // Where the container is missing on the way, its parent is at fault. The numbers stay.
+      for (const View& one : shown.published) {
+        flat_shown.published.push_back(
+            flat_view(one, whole.shape, path, lifetime.shape).value_or(*view));
       }
     }
   }

@@ -112,6 +112,11 @@ enum class Route : std::uint8_t { kSync, kUpdates, kSnapshot };
 template <>
 inline constexpr std::array kNames<Route>{"sync", "updates", "snapshot"};
 
+/// A sync that writes overlap is two events, with those writes between them.
+enum class Part : std::uint8_t { kWhole, kStart, kEnd };
+template <>
+inline constexpr std::array kNames<Part>{"whole", "start", "end"};
+
 constexpr bool is_write(Act act) { return act <= Act::kDelete; }
 constexpr bool reopens(Act act) { return act == Act::kRestart || act == Act::kCrash; }
 constexpr bool places(Act act) { return act == Act::kInsert || act == Act::kMove; }
@@ -134,6 +139,8 @@ struct Shown {
   View view{};
   /// Its previous view with the change events since then applied; none if it emits none.
   std::optional<View> by_events{};
+  /// Of a sync: the views that those events gave on the way to `view`.
+  std::vector<View> published{};
   bool operator==(const Shown&) const = default;
 };
 
@@ -152,6 +159,12 @@ struct Event {
   std::int64_t by = 0;       // of an increment
   bool more = false;         // of a write: the next event is in the same transaction
   Route via = Route::kSync;  // of a resend or a replacement
+  Part part = Part::kWhole;  // of a sync
+  bool during_sync = false;  // of a write: it races a sync with the server, so no view follows
+  bool failed = false;       // of such a write: it may or may not have taken effect
+
+  /// Whether both sides of a sync have everything afterwards.
+  [[nodiscard]] bool is_complete() const { return !partly && part == Part::kWhole; }
   bool operator==(const Event&) const = default;
 };
 
@@ -168,6 +181,7 @@ struct History {
 [[nodiscard]] inline std::vector<std::size_t> viewers_of(const Event& event, std::size_t count) {
   if (event.act == Act::kFlush || event.act == Act::kWait || event.more) return {};
   if (event.peer) return {event.replica, *event.peer};
+  if (event.during_sync || event.part == Part::kStart) return {};
   if (event.act != Act::kQuiet) return {event.replica};
   std::vector<std::size_t> all;
   for (std::size_t replica = 0; replica < count; ++replica) all.push_back(replica);

@@ -23,7 +23,9 @@ struct Holder {
   Writes can_have{};
   Writes stored{};
   Writes own{};
-  View list{};  // as last shown, with its own writes since
+  Writes had{};     // before its latest sync
+  Writes unseen{};  // own writes that no view has followed yet
+  View list{};      // as last shown, with its own writes since
 };
 
 /// What the author of a write knew.
@@ -56,8 +58,11 @@ class Judge {
     for (; now_ < history_.events.size(); ++now_) {
       const Event& event = history_.events[now_];
       follow(event);
-      for (const Shown& shown : event.shows) look_at(shown);
-      if (!event.partly) compare(event.shows);
+      for (const Shown& shown : event.shows) {
+        look_at_published(shown);
+        look_at(shown);
+      }
+      if (event.is_complete()) compare(event.shows);
     }
     if (!quiet_) {
       report_.why = "the history ends before the final sync, so replicas did not have to agree";
@@ -115,8 +120,8 @@ class Judge {
       holder.has = holder.stored;
       holder.can_have |= holder.own;
     } else if (event.act == Act::kSync) {
-      exchange(holder, event.peer ? holders_[*event.peer] : holders_.back(), event.partly);
-      if (!event.peer && !event.partly) holder.can_have &= ~refused_;
+      exchange(holder, event.peer ? holders_[*event.peer] : holders_.back(), event);
+      if (!event.peer && event.is_complete()) holder.can_have &= ~refused_;
     } else if (event.act == Act::kQuiet) {
       quiet_ = true;
       Writes anywhere;
@@ -147,15 +152,18 @@ class Judge {
     }
     author.own.set(now_);
     author.can_have.set(now_);
-    (write.refused ? refused_ : author.has).set(now_);
+    if (write.during_sync) author.unseen.set(now_);
+    if (!write.failed) (write.refused ? refused_ : author.has).set(now_);
   }
 
-  void exchange(Holder& one, Holder& other, bool partly) {
+  void exchange(Holder& one, Holder& other, const Event& sync) {
+    one.had = one.has;
+    other.had = other.has;
     const Writes reach = (one.can_have | other.can_have) & ~refused_;
     one.can_have |= reach;
     other.can_have |= reach;
-    if (!partly) one.has = other.has |= one.has;
-    gaps_ = gaps_ || (partly && history_.promises.loses_messages);
+    if (sync.is_complete()) one.has = other.has |= one.has;
+    gaps_ = gaps_ || (sync.partly && history_.promises.loses_messages);
   }
 
   bool leaves_what_is_shown(std::size_t write, std::size_t key) const {
@@ -200,12 +208,48 @@ class Judge {
   /// Notes that the view breaks `id`. Null when it is not the first to do so.
   Finding* found(Guarantee id, std::size_t key, std::optional<std::size_t> write = {}) {
     if (report_.finding_of(id) != nullptr) return nullptr;
-    return &report_.findings.emplace_back(Finding{id, now_, viewer_, *keys_[key], write});
+    Finding& finding =
+        report_.findings.emplace_back(Finding{id, now_, viewer_, *keys_[key], write});
+    finding.published = published_;
+    return &finding;
+  }
+
+  void take_sights(const View& view) {
+    sights_.assign(keys_.size() + view.size(), {});
+    for (std::size_t index = 0; index < view.size(); ++index) {
+      Sight& sight = sights_[number_of(view[index].key)];
+      sight = {&view[index], index, sight.count + 1};
+    }
+  }
+
+  /// What the replica had before a sync has to show all through it. Where messages can be lost
+  /// they can also come in any order, so that takes the claim.
+  void look_at_published(const Shown& shown) {
+    viewer_ = shown.replica;
+    const Holder& holder = holders_[viewer_];
+    const auto owed = [&](Guarantee id, const Writes& writes) {
+      const bool is_owed = !history_.promises.loses_messages || claims(id);
+      return is_owed ? writes & holder.had & ~holder.unseen & ~inner_ : Writes();
+    };
+    for (std::size_t number = 0; number < shown.published.size(); ++number) {
+      published_ = number;
+      const Writes own = owed(Guarantee::kReadYourWrites, holder.own);
+      const Writes others = owed(Guarantee::kMonotonicReads, ~holder.own);
+      if (history_.shape == Shape::kCounter) {
+        judge_counter(counter_of(shown.published[number]), own, others);
+        continue;
+      }
+      take_sights(shown.published[number]);
+      expect_reflected(Guarantee::kReadYourWrites, own);
+      expect_reflected(Guarantee::kMonotonicReads, others);
+    }
+    published_.reset();
   }
 
   void look_at(const Shown& shown) {
     viewer_ = shown.replica;
     Holder& holder = holders_[viewer_];
+    holder.unseen.reset();
     const Writes has = holder.has & ~inner_;
     const Writes own = owes(Guarantee::kReadYourWrites) ? has & holder.own : Writes();
     const Writes others = owes(Guarantee::kMonotonicReads) ? has & ~holder.own : Writes();
@@ -213,11 +257,7 @@ class Judge {
     if (history_.shape == Shape::kCounter)
       return judge_counter(counter_of(shown.view), own, others);
     if (history_.shape == Shape::kList) holder.list = shown.view;
-    sights_.assign(keys_.size() + shown.view.size(), {});
-    for (std::size_t index = 0; index < shown.view.size(); ++index) {
-      Sight& sight = sights_[number_of(shown.view[index].key)];
-      sight = {&shown.view[index], index, sight.count + 1};
-    }
+    take_sights(shown.view);
     judge_entries(shown.view, owed);
     expect_reflected(Guarantee::kReadYourWrites, own);
     expect_reflected(Guarantee::kMonotonicReads, others);
@@ -254,7 +294,8 @@ class Judge {
                           .event = now_,
                           .replica = viewer_,
                           .key = std::to_string(value),
-                          .expected = expected});
+                          .expected = expected,
+                          .published = published_});
     return false;
   }
 
@@ -402,6 +443,7 @@ class Judge {
   bool gaps_ = false;   // single messages may have been lost
   std::size_t now_ = 0;
   std::size_t viewer_ = 0;
+  std::optional<std::size_t> published_{};  // of the view that is being checked
   std::vector<Sight> sights_{};
   Report report_{};
 };

@@ -17,13 +17,14 @@ struct Finding {
   Guarantee guarantee = Guarantee::kConvergence;
   std::size_t event = 0;
   std::size_t replica = 0;
-  std::string key{};                     // what is wrong in the view
-  std::optional<std::size_t> write{};    // what the view goes against
-  std::optional<std::size_t> through{};  // causal: the write shown, whose past `write` is in
-  std::string other_key{};               // order: stands behind `key`, and should not
-  std::size_t other_replica = 0;         // convergence; itself, if it replaced a replica
-  Path path{};                           // of the container that `key` is in
-  std::string expected{};                // of a counter: "7", or "5 to 9"
+  std::string key{};                       // what is wrong in the view
+  std::optional<std::size_t> write{};      // what the view goes against
+  std::optional<std::size_t> through{};    // causal: the write shown, whose past `write` is in
+  std::string other_key{};                 // order: stands behind `key`, and should not
+  std::size_t other_replica = 0;           // convergence; itself, if it replaced a replica
+  Path path{};                             // of the container that `key` is in
+  std::string expected{};                  // of a counter: "7", or "5 to 9"
+  std::optional<std::size_t> published{};  // the view is this one of Shown::published
 };
 
 struct Report {

@@ -39,7 +39,8 @@ class ViewComparer {
           expect({.guarantee = Guarantee::kConvergence, .other_replica = shown.replica}, shown,
                  expected);
         }
-        if (const Shown& first = event.shows.front(); nested && !event.partly && &shown != &first) {
+        if (const Shown& first = event.shows.front();
+            nested && event.is_complete() && &shown != &first) {
           expect({.guarantee = Guarantee::kConvergence, .other_replica = first.replica}, shown,
                  first.view);
         }

@@ -213,7 +213,9 @@ CampaignResult Campaign::run() {
     }
   }
   const bool has_error = !result.errors.empty();
-  if ((result.found.empty() && !has_error) || result.failure || result.overdue) return result;
+  const bool shrinks =
+      result.failure ? subject_->shrinks_after_failure() : !result.found.empty() || has_error;
+  if (!shrinks || result.overdue) return result;
   if (has_error) result.found.push_back(std::move(result.errors.front()));
   std::erase(workers_, nullptr);
   subject_->shrink(options_, workers_, result);

@@ -98,6 +98,9 @@ class Subject {
   virtual void restore(const CampaignResult& /*earlier*/) {}
   /// Adds its position to `result`, and corrects the verdict. Called while no run is under way.
   virtual void conclude(CampaignResult& /*result*/) {}
+
+  /// Whether `shrink` starts a store of its own, and so is called after a `result.failure` too.
+  [[nodiscard]] virtual bool shrinks_after_failure() const { return false; }
 };
 
 /// The backends of CampaignOptions::make_backend, with one plan for each seed or with guided runs.

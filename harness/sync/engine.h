@@ -34,6 +34,7 @@ struct Abilities {
   std::uint64_t exchanges = 2;                       // rounds of syncs after which all must agree
   bool deterministic = false;                        // the same plan gives the same history
   std::set<Shape> nests{Shape::kList, Shape::kMap};  // the containers in a nested document
+  bool overlaps = false;                             // a replica takes writes while it syncs
 };
 
 /// A change that an application makes to what its replica shows.
@@ -99,6 +100,19 @@ class Replica {
   /// After `read`: the view of the read before, with the change events since then applied. None if
   /// it emits no events, or was not read before.
   [[nodiscard]] virtual std::optional<View> by_events() const { return std::nullopt; }
+  /// Likewise: the views that those events gave before that one, wherever they paused.
+  [[nodiscard]] virtual std::vector<View> published() const { return {}; }
+
+  /// With a server and Abilities::overlaps, these three make a `sync` that writes overlap.
+  [[nodiscard]] virtual Attempt<void> begin_sync() {
+    return Refusal::because("the engine takes no writes during a sync");
+  }
+  /// Writes after `ms`, or once the sync is over. False if the engine has refused that.
+  [[nodiscard]] virtual Attempt<bool> write_in_sync(const Write& /*write*/, std::uint32_t /*ms*/) {
+    return false;
+  }
+  /// Waits for the sync. False if it has given up, as it may when a write gets in its way.
+  [[nodiscard]] virtual Attempt<bool> end_sync() { return false; }
 };
 
 /// A sync engine: the stores of its replicas, and its server. Outlives its replicas.

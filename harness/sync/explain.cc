@@ -60,7 +60,11 @@ std::string deed_text(const Event& event, const History& history) {
     case Act::kCrash:
       return "is killed and opens again";
     case Act::kSync:
-      return fmt::format("syncs {}with {}", event.partly ? "partly " : "",
+      if (event.part == Part::kEnd) return event.partly ? "gives that sync up" : "ends that sync";
+      return fmt::format("{} with {}",
+                         event.part == Part::kStart ? "starts to sync"
+                         : event.partly             ? "syncs partly"
+                                                    : "syncs",
                          event.peer ? visible(history.replicas[*event.peer]) : "the server");
     case Act::kWait:
       return span_text(event.ms) + " later";
@@ -95,9 +99,10 @@ std::string complaint(const Finding& finding, const History& history) {
     return part ? view_text(*part->view, part->shape) : "nothing";
   };
   const std::string where = path_text(finding.path);
-  const std::string all = part_of(shown.view) + where;
+  const View& view = finding.published ? shown.published[*finding.published] : shown.view;
+  const std::string all = part_of(view) + where;
   std::string seen = "no " + visible(finding.key) + where;
-  if (const auto part = container_at(shown.view, history.shape, finding.path)) {
+  if (const auto part = container_at(view, history.shape, finding.path)) {
     for (const Entry& entry : *part->view) {
       if (entry.key == finding.key) seen = entry_text(entry, part->shape) + where;
     }
@@ -211,12 +216,15 @@ std::string event_text(const Event& event, const History& history) {
   if (reopens(event.act) && event.ms > 0) text += ", clock " + span_text(event.ms) + " back";
   if (event.more) text += ", and in the same transaction";
   if (event.refused) text += ", to be refused";
+  if (event.failed) text += ", and gets an error";
   return text;
 }
 
 std::string sentence(const Finding& finding, const History& history) {
-  return fmt::format("At event {}, {} shows {}.", finding.event + 1,
-                     visible(history.replicas[finding.replica]), complaint(finding, history));
+  return fmt::format(
+      fmt::runtime(finding.published ? "During event {}, the change events of {} show {}."
+                                     : "At event {}, {} shows {}."),
+      finding.event + 1, visible(history.replicas[finding.replica]), complaint(finding, history));
 }
 
 std::string tally_text(const Tally& tally) {

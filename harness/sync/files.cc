@@ -87,15 +87,20 @@ std::optional<Shape> container_made(Members& json, Act act, Shape document) {
 void add_views(JsonObject& line, const Event& event, const History& history) {
   JsonObject shows;
   std::optional<JsonObject> by_events;
+  std::optional<JsonObject> published;
   for (const Shown& shown : event.shows) {
     const std::string& name = history.replicas[shown.replica];
     shows.json(name, view_json(shown.view, history.shape));
+    Names views;
+    for (const View& view : shown.published) views.push_back(view_json(view, history.shape));
+    if (!views.empty()) (published ? *published : published.emplace()).json(name, json_list(views));
     if (!shown.by_events) continue;
     if (!by_events) by_events.emplace();
     by_events->json(name, view_json(*shown.by_events, history.shape));
   }
   if (!event.shows.empty()) line.json("shows", shows.str());
   if (by_events) line.json("by_events", by_events->str());
+  if (published) line.json("published", published->str());
 }
 
 /// Takes the lines of a history one by one.
@@ -135,6 +140,9 @@ class HistoryLines {
     event.entry.container = container_made(json, event.act, history.shape);
     if (event.act == Act::kPut && !event.entry.container) event.entry.value = json["value"].text();
     if (event.act == Act::kSync) event.partly = json["partly"].flag();
+    if (event.act == Act::kSync && json["part"]) event.part = json["part"].word<Part>();
+    if (is_write(event.act) && !event.refused) event.during_sync = json["during_sync"].flag();
+    if (event.during_sync) event.failed = json["failed"].flag();
     if (receives_all(event.act) && !quiet_)
       json["do"].refuse("something that may precede \"quiet\"");
     if (!history.events.empty() && history.events.back().more &&
@@ -160,12 +168,16 @@ class HistoryLines {
         shown.by_events = json["by_events"][name].view(history.shape);
       }
       count_keys(shown.view, history.shape);
+      if (event.act != Act::kSync || !json["published"] || !json["published"][name]) continue;
+      for (const JsonValue& view : json["published"][name].list(kPublishedMax))
+        count_keys(shown.published.emplace_back(view.view(history.shape)), history.shape);
     }
     if (keys_.size() > kKeysMax)
       json["shows"].refuse("within the " + counted(kKeysMax, "key") + " of a history");
     if (viewers.empty()) return;
     json["shows"].expect_only(viewers);
     if (json["by_events"]) json["by_events"].expect_only(viewers);
+    if (event.act == Act::kSync && json["published"]) json["published"].expect_only(viewers);
   }
 
   void count_keys(const View& view, Shape shape) {
@@ -195,7 +207,7 @@ class HistoryLines {
       json["key"].refuse("one that begins with \"text\" for a text, and only for a text");
     }
     for (const Entry& entry : entries) expect_possible(write, entry.key, *container->view, json);
-    if (write.more && weight_ < kEventsMax)
+    if ((write.more || write.during_sync) && weight_ < kEventsMax)
       apply_write(write, views_[write.replica], history.shape);
   }
 
@@ -229,6 +241,9 @@ Step step_in(const JsonValue& object, const Plan& plan) {
   if (step.act == Act::kSync && json["partly"]) {
     step.partly = static_cast<std::uint32_t>(json["partly"].number(0, kChoiceMax));
   }
+  if (is_write(step.act) && json["during"]) {
+    step.during = static_cast<std::uint32_t>(json["during"].number(0, kDuringMax));
+  }
   step.makes = container_made(json, step.act, plan.shape);
   const bool may_be_text = plan.shape == Shape::kText || plan.shape == Shape::kNested;
   if (may_be_text && (step.act == Act::kInsert || step.act == Act::kDelete) && json["length"]) {
@@ -245,6 +260,7 @@ std::string steps_json(const std::vector<Step>& steps, const Names& replicas) {
     JsonObject line = deed_json(step, replicas);
     if (has_which(step.act)) line.number("which", step.which);
     if (step.partly) line.number("partly", *step.partly);
+    if (step.during) line.number("during", *step.during);
     if (step.makes) line.text("makes", name_of(*step.makes));
     if (step.length > 1) line.number("length", step.length);
     if (step.astral) line.flag("astral", true);
@@ -271,6 +287,9 @@ std::string history_text(const History& history) {
       line.text("value", event.entry.value);
     }
     if (event.partly) line.flag("partly", true);
+    if (event.part != Part::kWhole) line.text("part", name_of(event.part));
+    if (event.during_sync) line.flag("during_sync", true);
+    if (event.failed) line.flag("failed", true);
     add_views(line, event, history);
     text += line.str() + '\n';
   }
@@ -346,7 +365,7 @@ Attempt<Plan> parse_plan(std::string_view text) {
     for (const JsonValue& step : json["steps"].list(kStepsMax)) {
       plan.steps.push_back(step_in(step, plan));
       if (receives_all(plan.steps.back().act)) step.refuse("in \"ending\"");
-      weight += plan.steps.back().length;
+      weight += plan.steps.back().length + (plan.steps.back().during ? 1U : 0U);
     }
     if (weight > kStepsMax) {
       json["steps"].refuse("at most " + counted(kStepsMax, "step") + ", counting each character");

@@ -15,6 +15,8 @@ namespace causalcheck::documents {
 
 /// More keys than this are read neither in a view nor in a history.
 inline constexpr std::size_t kKeysMax = 2 * kEventsMax;
+/// Of Shown::published.
+inline constexpr std::size_t kPublishedMax = 64;
 
 /// A JsonNode that can also be read as the types of documents.
 class JsonValue : public JsonNode {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <deque>
 #include <iterator>
 #include <utility>
@@ -10,6 +11,7 @@
 #include "checker/history.h"
 #include "harness/sync/write_maker.h"
 #include "harness/workload/plan/choices.h"
+#include "harness/workload/plan/split_mix.h"
 
 namespace causalcheck::documents {
 namespace {
@@ -36,12 +38,14 @@ class StepSource {
         shape_(shape),
         choices_(seed),
         transaction_choices_(~seed),
+        overlap_choices_(split_mix(seed)),
         spare_(kStepsMax - std::min(kStepsMax, options.steps)) {
     keys_ = 1 + below(kStringKeys);
     syncs_permille_ = 150 + 100 * choices_.next(3);
     moves_ = can.moves && shape == Shape::kList && choices_.chance(600);
     offline_ = below(2 * options.replicas);
     transactions_permille_ = std::min(900U, 450 * transaction_choices_.next(4));
+    overlaps_permille_ = can.overlaps ? 200 * overlap_choices_.next(4) : 0;
     if (shape == Shape::kNested) plan_shared_containers();
   }
 
@@ -67,6 +71,22 @@ class StepSource {
     }
     std::swap(choices_, transaction_choices_);
     return edits;
+  }
+
+  /// The writes that are made during `sync`. They have choices of their own, too.
+  std::vector<Step> writes_during(const Step& sync) {
+    std::vector<Step> writes;
+    if (sync.act != Act::kSync || sync.partly || !opening_.empty()) return writes;
+    std::swap(choices_, overlap_choices_);
+    // The end of the sync is one more event.
+    std::size_t count = choices_.chance(overlaps_permille_) ? 1 + below(3) : 0;
+    for (; count > 0 && spare_ > 1; --count) {
+      spare_ -= 2;
+      writes.push_back(sync.peer ? write_between_peers(sync) : write_beside_server(sync.replica));
+      writes.back().refused = false;
+    }
+    std::swap(choices_, overlap_choices_);
+    return writes;
   }
 
   /// The checks after the final sync, when every replica has all conflicts.
@@ -135,6 +155,23 @@ class StepSource {
       if (step.peer == offline_) return write(replica);
     }
     if (strikes(Fault::kPartialSync, 450)) step.partly = choices_.next(1'000'000);
+    return step;
+  }
+
+  Step write_between_peers(const Step& sync) {
+    Step step = write(choices_.chance(500) ? sync.replica : sync.peer.value());
+    step.during = choices_.next(4);
+    return step;
+  }
+
+  /// The view may change at any moment, so this write has to make sense in every view.
+  Step write_beside_server(std::size_t replica) {
+    constexpr std::array kWaitsMs{0U, 0U, 1U, 2U, 4U, 8U, 16U, 32U};
+    Step step{.act = adding_to(shape_), .replica = replica};
+    if (step.act == Act::kPut) step.which = below(keys_);
+    if (step.act == Act::kAdd) step.which = kStringKeys + new_elements_++;
+    if (step.act == Act::kIncrement) step.by = 1 + choices_.next(9);
+    step.during = kWaitsMs.at(below(kWaitsMs.size()));
     return step;
   }
 
@@ -256,8 +293,11 @@ class StepSource {
   Shape shape_;
   Choices choices_;
   Choices transaction_choices_;
+  Choices overlap_choices_;
   std::size_t spare_;  // of kStepsMax, for further edits of transactions and further characters
   std::uint32_t transactions_permille_ = 0;
+  std::uint32_t overlaps_permille_ = 0;
+  std::size_t new_elements_ = 0;
   std::deque<Step> opening_{};
   std::vector<PlannedContainer> containers_{};
   std::size_t keys_ = 1;
@@ -300,6 +340,7 @@ Plan draw_plan(const PlanOptions& options, const Abilities& can, std::uint64_t s
     step = source.after(step);
     for (Step& edit : source.edits_before(step)) plan.steps.push_back(std::move(edit));
     plan.steps.push_back(step);
+    for (Step& write : source.writes_during(step)) plan.steps.push_back(std::move(write));
   }
   plan.ending = source.ending();
   return plan;

@@ -14,6 +14,7 @@ namespace causalcheck::documents {
 
 inline constexpr std::size_t kStepsMax = 2000;  // each character of a text counts as one
 inline constexpr std::size_t kEndingStepsMax = 16;
+inline constexpr std::uint32_t kDuringMax = 1000;
 inline constexpr std::size_t kPathKeysMax = 4;
 inline constexpr std::uint64_t kDayMs = 86'400'000;
 
@@ -38,6 +39,9 @@ struct Step {
   /// Of a write: the next one shares its transaction. An engine without any leaves it out.
   bool more = false;
   Route via = Route::kSync;  // resend, replace; a sync, if the replica has no such export
+  /// Of a write that follows a sync of its replica, or another such write: it is made during that
+  /// sync, after so many milliseconds, or between peers after so many turns.
+  std::optional<std::uint32_t> during{};
   bool operator==(const Step&) const = default;
 };
 

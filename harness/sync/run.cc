@@ -43,6 +43,33 @@ bool continues(const Step& step, const Step& next) {
   return step.more && is_write(next.act) && next.replica == step.replica && !next.refused;
 }
 
+/// Whether `write` is made during `sync`. With a server the view may change at any moment, which
+/// only some writes can bear.
+bool overlaps(const Step& write, const Step& sync, Shape shape) {
+  if (sync.act != Act::kSync || sync.partly || !is_write(write.act) || !write.during ||
+      write.more || write.refused)
+    return false;
+  if (sync.peer) return write.replica == sync.replica || write.replica == sync.peer;
+  return write.replica == sync.replica && write.act == adding_to(shape) && write.path.empty() &&
+         write.at == 0;
+}
+
+/// The first line of an error of the engine, without the call, the replica and any numbers.
+std::string kind_of_error(std::string text) {
+  text.resize(std::min(text.size(), text.find('\n')));
+  if (const std::size_t colon = text.find(": "); colon != std::string::npos) text.erase(0, colon);
+  std::erase_if(text, [](char one) { return one >= '0' && one <= '9'; });
+  return text;
+}
+
+/// A connection between two replicas, with the messages that each has sent and that are on the way.
+struct Conversation {
+  std::array<std::size_t, 2> sides{};
+  std::optional<std::uint32_t> partly{};
+  std::array<Messages, 2> said{};
+  std::size_t turn = 0;
+};
+
 class Player {
  public:
   Player(Engine& engine, Run& run)
@@ -51,6 +78,7 @@ class Player {
         plan_(run.plan),
         history_(run.history),
         taken_(run.taken),
+        error_kind_(run.error_kind),
         devices_(run.plan.replicas),
         maker_(run.plan.shape, run.history.replicas) {}
 
@@ -63,7 +91,12 @@ class Player {
     for (std::span<const Step> left = plan_.steps; !left.empty();) {
       std::size_t count = 1;
       while (count < left.size() && continues(left[count - 1], left[count])) ++count;
-      auto taken = is_write(left[0].act) ? take_writes(left.first(count)) : take(left[0]);
+      while (count < left.size() && can_.overlaps && overlaps(left[count], left[0], plan_.shape))
+        ++count;
+      auto taken = is_write(left[0].act) ? take_writes(left.first(count))
+                   : count == 1          ? take(left[0])
+                   : left[0].peer        ? write_between_peers(left[0], left.subspan(1, count - 1))
+                                         : write_beside_server(left[0], left.subspan(1, count - 1));
       if (!taken) return taken;
       left = left.subspan(count);
     }
@@ -151,11 +184,48 @@ class Player {
     return record(done, std::move(events), taken);
   }
 
+  Attempt<void> write_between_peers(const Step& sync, std::span<const Step> writes) {
+    Event event{
+        .act = Act::kSync, .replica = sync.replica, .peer = sync.peer, .part = Part::kStart};
+    Conversation talk{{sync.replica, sync.peer.value()}};
+    pass(kStepMs);
+    Attempt<void> done = connect(talk);
+    if (done) done = carry_messages(talk, writes.front().during);
+    done = record(done, {event}, {sync});
+    for (const Step& write : writes) {
+      if (done) done = take_writes({&write, 1});
+    }
+    event.part = Part::kEnd;
+    return done ? record(carry_messages(talk, std::nullopt), {event}, {sync}) : done;
+  }
+
+  Attempt<void> write_beside_server(const Step& sync, std::span<const Step> writes) {
+    Device& device = devices_[sync.replica];
+    Event event{.act = Act::kSync, .replica = sync.replica, .part = Part::kStart};
+    pass(kStepMs);
+    if (auto begun = record(device.replica->begin_sync(), {event}, {sync}); !begun) return begun;
+    for (const Step& step : writes) {
+      std::optional<MadeWrite> made = maker_.make(step, device.view);
+      if (!made) continue;
+      pass(kStepMs);
+      const Attempt<bool> taken = device.replica->write_in_sync(made->write, step.during.value());
+      made->event.during_sync = true;
+      made->event.failed = taken && !*taken;
+      auto done = record(taken ? Attempt<void>() : taken.error(), {made->event}, {step});
+      if (!done) return done;
+    }
+    const Attempt<bool> ended = device.replica->end_sync();
+    event.part = Part::kEnd;
+    event.partly = ended && !*ended;
+    return record(ended ? Attempt<void>() : ended.error(), {event}, {sync});
+  }
+
   /// Reads the views after `events`, which came to `done`, and adds them to the history.
   Attempt<void> record(Attempt<void> done, std::vector<Event> events,
                        const std::vector<Step>& steps) {
     if (done) done = look(events.back());
     if (!done) {
+      error_kind_ = kind_of_error(done.error().text);
       std::string what;
       for (const Event& event : events)
         what += (what.empty() ? "" : " ") + event_text(event, history_);
@@ -217,17 +287,27 @@ class Player {
     return open(event.replica);
   }
 
-  /// Carries messages between two replicas until both are silent, or the connection breaks.
   Attempt<void> converse(std::array<std::size_t, 2> sides, std::optional<std::uint32_t> partly) {
-    std::array<Messages, 2> said;
+    Conversation talk{sides, partly};
+    const Attempt<void> connected = connect(talk);
+    return connected ? carry_messages(talk, std::nullopt) : connected;
+  }
+
+  Attempt<void> connect(Conversation& talk) {
     for (std::size_t side = 0; side < 2; ++side) {
-      Attempt<Messages> first = devices_[sides[side]].replica->connect(
-          devices_[sides[1 - side]].name, partly.has_value());
+      Attempt<Messages> first = devices_[talk.sides[side]].replica->connect(
+          devices_[talk.sides[1 - side]].name, talk.partly.has_value());
       if (!first) return first.error();
-      said[side] = *std::move(first);
+      talk.said[side] = *std::move(first);
     }
+    return {};
+  }
+
+  /// Goes on until both sides are silent, the connection breaks, or the turn `until` has come.
+  Attempt<void> carry_messages(Conversation& talk, std::optional<std::size_t> until) {
+    auto& [sides, partly, said, turn] = talk;
     Choices luck(std::uint64_t{partly.value_or(0)});
-    for (std::size_t turn = 0; !said[0].empty() || !said[1].empty(); ++turn) {
+    for (; turn != until && (!said[0].empty() || !said[1].empty()); ++turn) {
       if (turn == kTurnsMax) {
         return Refusal::because(
             fmt::format("they still exchange messages after {} turns. A replica with nothing new "
@@ -265,12 +345,16 @@ class Player {
       Attempt<View> view = devices_[replica].replica->read();
       if (!view) return view.error();
       std::optional<View> by_events = devices_[replica].replica->by_events();
+      std::vector<View> published;
+      if (event.act == Act::kSync) published = devices_[replica].replica->published();
       if (!is_sequence(plan_.shape)) {
+        for (View& one : published) std::sort(one.begin(), one.end());
         std::sort(view->begin(), view->end());
         if (by_events) std::sort(by_events->begin(), by_events->end());
       }
       devices_[replica].view = *view;
-      event.shows.push_back({replica, *std::move(view), std::move(by_events)});
+      event.shows.push_back(
+          {replica, *std::move(view), std::move(by_events), std::move(published)});
     }
     return {};
   }
@@ -280,6 +364,7 @@ class Player {
   const Plan& plan_;
   History& history_;
   std::vector<Step>& taken_;
+  std::string& error_kind_;
   WallClock clock_{};
   std::vector<Device> devices_;
   WriteMaker maker_;
@@ -303,7 +388,8 @@ Run run_plan(Engine& engine, const Plan& plan) {
 }
 
 bool fails_like(const Run& run, const Run& model) {
-  if (model.report.findings.empty()) return !model.error.empty() && !run.error.empty();
+  if (model.report.findings.empty())
+    return !model.error.empty() && !run.error.empty() && run.error_kind == model.error_kind;
   return run.report.finding_of(model.report.findings.front().guarantee) != nullptr;
 }
 

@@ -46,6 +46,8 @@ std::vector<Step> plainer_than(const Step& step) {
   if (step.act == Act::kMove) {
     steps.push_back({.act = Act::kDelete, .replica = step.replica, .which = step.which});
   }
+  if (step.during) steps.emplace_back(step).during.reset();
+  if (step.during.value_or(0) > 0) steps.emplace_back(step).during = 0;
   if (step.more) steps.emplace_back(step).more = false;
   if (step.makes && step.makes != Shape::kText) steps.emplace_back(step).makes.reset();
   if (step.length > 1) steps.emplace_back(step).length = 1;
@@ -65,7 +67,7 @@ class PlanShrinker {
 
   Run run() && {
     const auto size = [this] { return stopped_ ? 0 : best_.plan.steps.size(); };
-    follow_the_finding();
+    if (!failing_.report.findings.empty()) follow_the_finding();
     for (Plan before; before != best_.plan && !stopped_;) {
       before = best_.plan;
       drop_stretches(size, [this](std::size_t first, std::size_t count) {
@@ -127,7 +129,7 @@ class PlanShrinker {
       const Event& event = best_.history.events[at];
       if (event.act == Act::kQuiet) {
         steps = &plan.ending;
-      } else if (!goes(event, at)) {
+      } else if (event.part != Part::kEnd && !goes(event, at)) {
         steps->push_back(best_.taken[at]);
       }
     }

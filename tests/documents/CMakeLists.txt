@@ -8,3 +8,4 @@ causalcheck_add_tests(NAME documents_tests
     literal_judge.cc literal_judge.h
   DEPS causalcheck::sync_bugs)
 causalcheck_add_tests(NAME sync_cli_tests SOURCES sync_cli_test.cc DEPS causalcheck::harness PROGRAMS causalcheck)
+causalcheck_add_python_test(documents/sync_races_test.py)

@@ -43,6 +43,24 @@ void spoil_a_view(History& history, Choices& luck) {
   if (history.shape != Shape::kList) std::sort(view.begin(), view.end());
 }
 
+/// Makes some syncs parts of overlapped ones, with an earlier view on the way, and lets some writes
+/// race.
+void add_overlaps(History& history, Choices& luck) {
+  std::vector<View> earlier;
+  for (Event& event : history.events) {
+    if (event.act == Act::kSync && luck.chance(200)) event.part = Part::kEnd;
+    for (Shown& shown : event.shows) {
+      earlier.push_back(shown.view);
+      if (event.act == Act::kSync && luck.chance(300))
+        shown.published = {earlier[luck.next(static_cast<std::uint32_t>(earlier.size()))]};
+    }
+    if (!is_write(event.act) || event.refused || !luck.chance(200)) continue;
+    event.during_sync = true;
+    event.failed = luck.chance(300);
+    event.shows.clear();
+  }
+}
+
 TEST(DocumentAgreement, BothJudgesSeeEachGuaranteeBreakAtTheSameEvent) {
   const char* const asked = std::getenv("CAUSALCHECK_AGREEMENT_RUNS");
   const std::uint64_t runs = asked == nullptr ? 1000 : std::stoull(asked);
@@ -65,6 +83,7 @@ TEST(DocumentAgreement, BothJudgesSeeEachGuaranteeBreakAtTheSameEvent) {
       if (luck.chance(600)) history.promises.claims.insert(id);
     }
     for (std::uint32_t times = luck.next(3); times > 0; --times) spoil_a_view(history, luck);
+    if (luck.chance(300)) add_overlaps(history, luck);
     std::map<Guarantee, std::size_t> fast;
     for (const Finding& finding : judge(history).findings) {
       fast[finding.guarantee] = finding.event;

@@ -22,8 +22,10 @@ class Literal {
     for (now_ = 0; now_ < events_.size(); ++now_) {
       const Event& event = events_[now_];
       for (const Shown& shown : event.shows) {
+        judge_published(shown);
         judge_view(shown);
-        expect(Guarantee::kConvergence, event.partly || shown.view == event.shows.front().view);
+        expect(Guarantee::kConvergence,
+               !event.is_complete() || shown.view == event.shows.front().view);
       }
       for (const Shown& shown : event.shows) judge_change(event, shown);
     }
@@ -80,7 +82,7 @@ class Literal {
     if (count <= w || events_[w].refused) return false;
     const std::size_t last = count - 1;
     const Event& event = events_[last];
-    if (last == w) return event.replica == who;
+    if (last == w) return event.replica == who && !event.failed;
     if (const auto seen = shows_.find({last, who});
         seen != shows_.end() && seen->second.contains(w)) {
       return true;
@@ -93,7 +95,7 @@ class Literal {
       return false;
     }
     const auto other = partner(event, who);
-    return has(who, w, last) || (other && !event.partly && has(*other, w, last));
+    return has(who, w, last) || (other && event.is_complete() && has(*other, w, last));
   }
 
   bool can_have(std::size_t who, std::size_t w, std::size_t count) const {
@@ -104,7 +106,7 @@ class Literal {
     if (event.act == Act::kQuiet) return !events_[w].refused;
     const auto other = partner(event, who);
     if (!events_[w].refused) return can_have(who, w, last) || (other && can_have(*other, w, last));
-    if (events_[w].replica != who || (other == server_ && !event.partly)) return false;
+    if (events_[w].replica != who || (other == server_ && event.is_complete())) return false;
     return (event.act == Act::kCrash && event.replica == who) || can_have(who, w, last);
   }
 
@@ -130,6 +132,24 @@ class Literal {
   bool reflects(const Shown& shown, const Ids& owed) const {
     return std::none_of(owed.begin(), owed.end(),
                         [&](std::size_t w) { return sources(shown, key_of(w), owed).empty(); });
+  }
+
+  void judge_published(const Shown& shown) {
+    const auto is_unseen = [&](std::size_t w) {
+      for (std::size_t at = w; at < now_; ++at) {
+        if (shows_.contains({at, shown.replica})) return false;
+      }
+      return events_[w].during_sync && events_[w].replica == shown.replica;
+    };
+    for (const Guarantee id : {Guarantee::kReadYourWrites, Guarantee::kMonotonicReads}) {
+      if (history_.promises.loses_messages && !claimed(id)) continue;
+      const Ids owed = writes_that([&](std::size_t w) {
+        const bool is_own = events_[w].replica == shown.replica;
+        return is_own == (id == Guarantee::kReadYourWrites) && has(shown.replica, w, now_) &&
+               !is_unseen(w);
+      });
+      for (const View& view : shown.published) expect(id, reflects({shown.replica, view}, owed));
+    }
   }
 
   void judge_view(const Shown& shown) {

@@ -21,6 +21,7 @@ export interface Engine {
   losesMessages?: boolean;
   syncsPartly?: boolean;
   refuses?: boolean;
+  overlaps?: boolean;
   clockBoundMs?: number;
   exchanges?: number;
   nests?: ('list' | 'map' | 'text' | 'counter')[];

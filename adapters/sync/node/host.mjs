@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
+import { setImmediate as nextTask, setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
 import { deserialize, serialize } from 'node:v8';
@@ -21,9 +22,10 @@ globalThis.Date = new Proxy(Date, {
 /** A mistake in the module, for which a stack would say nothing. */
 class Misuse extends Error {}
 
-const SETTINGS = ['documents', 'claims', 'stores', 'moves', 'losesMessages', 'syncsPartly', 'refuses', 'clockBoundMs', 'exchanges', 'nests', 'textUnit'];
+const SETTINGS = ['documents', 'claims', 'stores', 'moves', 'losesMessages', 'syncsPartly', 'refuses', 'clockBoundMs', 'exchanges', 'nests', 'textUnit', 'overlaps'];
 /** The optional methods of a replica, by their names in the protocol. */
 const EXTRAS = { transact: 'transact', updates: 'exportUpdates', snapshot: 'exportSnapshot' };
+const PUBLISHED_MAX = 64;
 
 /** @type {import('./engine.js').Engine} */
 let engine;
@@ -74,6 +76,21 @@ function editAll(requests) {
   return undefined;
 }
 
+/** An engine may refuse a write during a sync, or give the sync up for it. @param {() => unknown} action */
+async function mayFail(action) {
+  try {
+    await action();
+    return {};
+  } catch (error) {
+    if (error instanceof Misuse) throw error;
+    console.error(error);
+    return { failed: true };
+  }
+}
+
+/** The sync that writes overlap. @type {Promise<object> | undefined} */
+let syncing;
+
 /** @param {unknown} value */
 const plain = (value) => (value === undefined ? undefined : JSON.parse(JSON.stringify(value)));
 
@@ -113,19 +130,35 @@ function changed(value, change, path) {
   return value;
 }
 
-/** The last view with the events since then applied; none at the first read. @param {unknown} view what is shown now */
-function viewByEvents(view) {
-  if (!watched.changes) return undefined;
+/** The change events after which the event loop went on, so that an application could have drawn its view. @type {WeakSet<object>} */
+const lastOfTask = new WeakSet();
+
+/** @param {any[]} changes @param {unknown} change */
+function noteChange(changes, change) {
+  changes.push(plain(change));
+  setImmediate(() => changes.at(-1) instanceof Object && lastOfTask.add(changes.at(-1)));
+}
+
+/**
+ * The last view with the events since then applied, and the views on the way. There are none at the first read.
+ * @param {unknown} view what is shown now
+ */
+function viewsByEvents(view) {
+  if (!watched.changes) return {};
   const changes = watched.changes.splice(0);
   const before = watched.view;
   watched.view = plain(view);
-  if (before === undefined) return undefined;
-  return changes.reduce((value, change) => {
+  if (before === undefined) return {};
+  /** @type {unknown[]} */
+  const published = [];
+  const byEvents = changes.reduce((value, change, index) => {
+    if (lastOfTask.has(changes[index - 1]) && published.length < PUBLISHED_MAX) published.push(plain(value));
     if (!['key', 'at', 'by'].some((name) => Object.hasOwn(change ?? {}, name))) {
       throw new Misuse(`the change event ${inspect(change)} needs one of key, at, by`);
     }
     return changed(value, change, change.path ?? []);
   }, before);
+  return { by_events: byEvents, published };
 }
 
 /** @type {Record<string, (request: any) => Promise<object | void>>} */
@@ -140,7 +173,7 @@ const handlers = {
       if (!SETTINGS.includes(name)) throw new Misuse(`"${name}" has no meaning; known are open, serve, ${SETTINGS.join(', ')}`);
       return [name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`), value];
     });
-    return { sync_protocol: 1, server: serve !== undefined, ...Object.fromEntries(told) };
+    return { sync_protocol: 1, server: serve !== undefined, overlaps: true, ...Object.fromEntries(told) };
   },
   async serve({ document, folder }) {
     opened = await engine.serve?.({ document, folder });
@@ -153,7 +186,7 @@ const handlers = {
     const has = (/** @type {string} */ name) => typeof opened?.[name] === 'function';
     const changes = has('onChange') ? /** @type {any[]} */ ([]) : undefined;
     Object.assign(watched, { document, view: undefined, changes });
-    if (changes) await call('onChange', (/** @type {unknown} */ change) => void changes.push(plain(change)));
+    if (changes) await call('onChange', (/** @type {unknown} */ change) => noteChange(changes, change));
     return { extras: Object.entries(EXTRAS).filter(([, method]) => has(method)).map(([extra]) => extra) };
   },
   ...Object.fromEntries(['insert', 'move', 'add', 'put', 'increment', 'delete'].map(
@@ -169,11 +202,11 @@ const handlers = {
   async updates() { return { messages: [...await call('exportUpdates')].map(encode) }; },
   async snapshot() { return { messages: [encode(await call('exportSnapshot'))] }; },
   async read() {
-    if (watched.changes) await new Promise((resolve) => setImmediate(resolve)); // some engines emit their events in a later task
+    if (watched.changes) await nextTask(); // some engines emit their events in a later task
     let shows = await call('read');
     if (shows instanceof Map) shows = Object.fromEntries(shows);
     if (typeof shows === 'object' && shows?.[Symbol.iterator]) shows = [...shows];
-    return { shows, by_events: viewByEvents(shows) };
+    return { shows, ...viewsByEvents(shows) };
   },
   async flush() { await call('flush'); },
   async close() {
@@ -182,6 +215,15 @@ const handlers = {
     opened = undefined;
   },
   async sync({ partly }) { await call('sync', { partly: partly !== undefined, coin: coinOf(partly) }); },
+  async begin_sync() {
+    syncing = mayFail(() => handlers.sync({}));
+    syncing.catch(() => {}); // the next request reports it
+  },
+  async write_in_sync({ edit: request, after_ms: wait }) {
+    await Promise.race([syncing, wait > 0 ? sleep(wait) : nextTask()]);
+    return mayFail(() => edit(request));
+  },
+  async end_sync() { return syncing; },
   async connect({ peer, partly }) {
     outgoing.length = 0; // what was sent while it was offline
     await call('connect', { peer, partly, send });

@@ -60,11 +60,15 @@ Attempt<documents::Run> run_to_replay(const std::string& path, const std::string
 }
 
 /// Whether `history` repeats `recorded`, which may be from before its engine emitted change events.
-bool repeats(documents::History history, const documents::History& recorded) {
+/// Where those pause depends on timing.
+bool repeats(documents::History history, documents::History recorded) {
+  const auto for_each_view = [](documents::History& one, const auto& change) {
+    for (documents::Event& event : one.events) std::ranges::for_each(event.shows, change);
+  };
+  for (documents::History* const one : {&history, &recorded})
+    for_each_view(*one, [](documents::Shown& shown) { shown.published.clear(); });
   if (history == recorded) return true;
-  for (documents::Event& event : history.events) {
-    for (documents::Shown& shown : event.shows) shown.by_events.reset();
-  }
+  for_each_view(history, [](documents::Shown& shown) { shown.by_events.reset(); });
   return history == recorded;
 }
 

@@ -25,6 +25,13 @@ namespace {
 
 Guarantee id_of(documents::Guarantee id) { return parse_guarantee(name_of(id)).value(); }
 
+/// The kind of write that a view goes against tells apart a defect of deletes from one of puts.
+Violation violation_of(const documents::Finding& finding, const documents::History& history) {
+  Violation violation{.guarantee = id_of(finding.guarantee)};
+  if (finding.write) violation.cause = name_of(history.events[*finding.write].act);
+  return violation;
+}
+
 /// The result of `run` in the form that every campaign counts.
 Report common_report(const documents::Run& run) {
   Report report{.verdict = run.report.verdict, .why = run.report.why};
@@ -40,7 +47,7 @@ Report common_report(const documents::Run& run) {
     Judgement& judgement = report[id_of(finding.guarantee)];
     judgement.answer = Answer::kBreaks;
     judgement.broken = 1;
-    judgement.violation = Violation{.guarantee = id_of(finding.guarantee)};
+    judgement.violation = violation_of(finding, run.history);
   }
   return report;
 }
@@ -61,8 +68,9 @@ std::uint32_t tries_for(const documents::Engine& engine) {
 std::optional<documents::Plan> without_failed_writes(const documents::Run& run) {
   documents::Plan plan = run.plan;
   auto next = plan.steps.begin();
-  for (const documents::Step& taken : run.taken) {
-    next = std::find(next, plan.steps.end(), taken);
+  for (std::size_t at = 0; at < run.taken.size(); ++at) {
+    if (run.history.events[at].part == documents::Part::kEnd) continue;
+    next = std::find(next, plan.steps.end(), run.taken[at]);
     if (next == plan.steps.end()) return std::nullopt;
     ++next;
   }
@@ -73,6 +81,44 @@ std::optional<documents::Plan> without_failed_writes(const documents::Run& run) 
   return plan;
 }
 
+/// What shrinking has made of a run.
+struct ShrunkRun {
+  documents::Run run{};
+  std::uint64_t runs = 0;
+  bool is_finished = true;
+  Replays replays{};
+};
+
+/// Its `run` has the plan of `recorded` if no smaller one fails.
+Attempt<ShrunkRun> shrink_run(const CampaignOptions& options, documents::Engine& engine,
+                              const documents::Run& recorded) {
+  using Stopwatch = std::chrono::steady_clock;
+  const ShrinkOptions& asked = options.shrink.value();
+  ShrinkBudget budget(asked);
+  ShrinkProgress now{.events_before = recorded.history.events.size()};
+  ShrunkRun small;
+  small.run = documents::shrink(engine, recorded, [&](const documents::Run& best) {
+    now.events = best.history.events.size();
+    now.elapsed = budget.elapsed();
+    budget.note_size(now.events);
+    if (asked.progress) asked.progress(now);
+    small.is_finished = !options.stopped() && !budget.is_spent() && now.runs++ < asked.runs_max;
+    budget.count_run();
+    return small.is_finished;
+  });
+  small.runs = now.runs;
+  if (small.run.plan == recorded.plan) return small;
+  const Attempt<documents::Plan> as_saved = documents::parse_plan(plan_text(small.run.plan));
+  if (!as_saved) return as_saved.error();
+  const auto until = Stopwatch::now() + asked.time;
+  while (small.replays.tries < tries_for(engine) && !options.stopped() &&
+         Stopwatch::now() < until) {
+    ++small.replays.tries;
+    if (fails_like(run_plan(engine, *as_saved), recorded)) ++small.replays.fails;
+  }
+  return small;
+}
+
 class SyncSubject final : public Subject {
  public:
   SyncSubject(documents::PlanOptions plan, std::unique_ptr<documents::Engine> first)
@@ -80,16 +126,20 @@ class SyncSubject final : public Subject {
 
   Result<std::unique_ptr<Worker>> make_worker(const CampaignOptions& options) override;
   void shrink(const CampaignOptions& options, Workers& workers, CampaignResult& result) override;
+  [[nodiscard]] bool shrinks_after_failure() const override { return true; }
 
  private:
   class SyncWorker;
   Attempt<void> shrink_one(const CampaignOptions& options, documents::Engine& engine,
                            FoundViolation& found);
+  Attempt<void> shrink_error(const CampaignOptions& options, documents::Engine& engine,
+                             CampaignResult& result);
 
   const documents::PlanOptions plan_;
   std::unique_ptr<documents::Engine> first_;  // started to ask what it supports
   std::mutex mutex_{};
   std::map<std::uint64_t, documents::Run> failed_{};  // by seed; an engine may not repeat a run
+  std::map<std::uint64_t, std::string> folders_of_errors_{};  // of those that have only an error
 };
 
 class SyncSubject::SyncWorker final : public Worker {
@@ -129,6 +179,10 @@ class SyncSubject::SyncWorker final : public Worker {
         save_document_run(options_.out, last_, again_command(options_, last_.plan.seed));
     result.failure->text += saved ? "\nAgain: " + replay_command(saved->folder)
                                   : "\nThe run was not saved: " + saved.error().text;
+    if (!saved || saved->folder.empty()) return result;
+    const std::lock_guard lock(subject_.mutex_);
+    subject_.failed_[last_.plan.seed] = last_;
+    subject_.folders_of_errors_[last_.plan.seed] = saved->folder;
     return result;
   }
   Attempt<bool> has_more(Verdict /*verdict*/) override {
@@ -165,9 +219,9 @@ class SyncSubject::SyncWorker final : public Worker {
     found.sync_plan = plan_text(last_.plan);
     found.plan_hash = hex_hash(found.sync_plan);
     nlohmann::ordered_json findings = violations_json(last_);
-    for (nlohmann::ordered_json& finding : findings) {
-      const Guarantee id = parse_guarantee(finding["guarantee"].get<std::string>()).value();
-      finding["fingerprint"] = fingerprint(Violation{.guarantee = id});
+    for (std::size_t at = 0; at < findings.size(); ++at) {
+      findings[at]["fingerprint"] =
+          fingerprint(violation_of(last_.report.findings[at], last_.history));
     }
     found.sync_findings = dump_json(findings);
     {
@@ -213,24 +267,43 @@ Result<std::unique_ptr<Worker>> SyncSubject::make_worker(const CampaignOptions& 
 }
 
 void SyncSubject::shrink(const CampaignOptions& options, Workers& workers, CampaignResult& result) {
-  if (!options.shrink) return;
+  const bool has_error = result.failure && folders_of_errors_.contains(result.failed_seed);
+  if (!options.shrink || (result.found.empty() && !has_error)) return;
   workers.clear();
   const auto engine = engine_of(plan_.engine, options.stop);
-  for (FoundViolation& found : result.found) {
-    const Attempt<void> done =
-        engine ? shrink_one(options, **engine, found) : Refusal::because(engine.error().text);
+  const auto try_seed = [&](std::uint64_t seed, const auto& shrink_it) {
+    const Attempt<void> done = engine ? shrink_it() : Refusal::because(engine.error().text);
     if (options.stopped()) {
       result.interrupted = true;
     } else if (!done) {
-      result.problems.push_back(
-          fmt::format("seed {} was not shrunk: {}", found.seed, done.error().text));
+      result.problems.push_back(fmt::format("seed {} was not shrunk: {}", seed, done.error().text));
     }
-  }
+  };
+  for (FoundViolation& found : result.found)
+    try_seed(found.seed, [&] { return shrink_one(options, **engine, found); });
+  if (has_error)
+    try_seed(result.failed_seed, [&] { return shrink_error(options, **engine, result); });
+}
+
+Attempt<void> SyncSubject::shrink_error(const CampaignOptions& options, documents::Engine& engine,
+                                        CampaignResult& result) {
+  const documents::Run& recorded = failed_[result.failed_seed];
+  const std::string& folder = folders_of_errors_[result.failed_seed];
+  const Attempt<ShrunkRun> small = shrink_run(options, engine, recorded);
+  if (!small) return small.error();
+  if (small->run.plan == recorded.plan) return {};
+  if (auto saved = save_shrunk_run(folder, recorded, small->run, small->replays); !saved)
+    return saved;
+  const std::string& error = small->run.error;
+  result.failure.value().text +=
+      fmt::format("\n\nThis shorter run ends in the same error:\n{}  {}\nAgain: {}",
+                  story(small->run.history, small->run.report), error.substr(0, error.find('\n')),
+                  replay_command(shrunk_folder_of(folder)));
+  return {};
 }
 
 Attempt<void> SyncSubject::shrink_one(const CampaignOptions& options, documents::Engine& engine,
                                       FoundViolation& found) {
-  using Stopwatch = std::chrono::steady_clock;
   const auto is_target = [&](const documents::Finding& finding) {
     return id_of(finding.guarantee) == found.guarantee;
   };
@@ -247,31 +320,15 @@ Attempt<void> SyncSubject::shrink_one(const CampaignOptions& options, documents:
   std::stable_partition(recorded.report.findings.begin(), recorded.report.findings.end(),
                         is_target);
 
-  ShrinkBudget budget(*options.shrink);
-  ShrinkProgress now{.events_before = recorded.history.events.size()};
-  bool has_budget = true;
-  const documents::Run small = documents::shrink(engine, recorded, [&](const documents::Run& best) {
-    now.events = best.history.events.size();
-    now.elapsed = budget.elapsed();
-    budget.note_size(now.events);
-    if (options.shrink->progress) options.shrink->progress(now);
-    has_budget = !options.stopped() && !budget.is_spent() && now.runs++ < options.shrink->runs_max;
-    budget.count_run();
-    return has_budget;
-  });
+  const Attempt<ShrunkRun> shrunk = shrink_run(options, engine, recorded);
+  if (!shrunk) return shrunk.error();
+  const documents::Run& small = shrunk->run;
   if (small.plan == recorded.plan) return {};
-  const Attempt<documents::Plan> as_saved = documents::parse_plan(plan_text(small.plan));
-  if (!as_saved) return as_saved.error();
-  Replays& replays = found.shrunk_replays;
-  const auto until = Stopwatch::now() + options.shrink->time;
-  while (replays.tries < tries_for(engine) && !options.stopped() && Stopwatch::now() < until) {
-    ++replays.tries;
-    if (fails_like(run_plan(engine, *as_saved), recorded)) ++replays.fails;
-  }
-  found.events = now.events_before;
+  found.shrunk_replays = shrunk->replays;
+  found.events = recorded.history.events.size();
   found.shrunk_events = small.history.events.size();
-  found.shrink_runs = now.runs;
-  found.shrink_finished = has_budget;
+  found.shrink_runs = shrunk->runs;
+  found.shrink_finished = shrunk->is_finished;
   for (const documents::Finding& finding : small.report.findings) {
     found.shrunk_broken.push_back(describe_finding(small, id_of(finding.guarantee)));
   }
@@ -279,7 +336,7 @@ Attempt<void> SyncSubject::shrink_one(const CampaignOptions& options, documents:
   found.shrunk_explanation = story(small.history, small.report);
   if (found.shrunk_comes_first()) found.sync_plan = plan_text(small.plan);
   if (found.folder.empty()) return {};
-  const Attempt<void> saved = save_shrunk_run(found.folder, recorded, small, replays);
+  const Attempt<void> saved = save_shrunk_run(found.folder, recorded, small, shrunk->replays);
   if (saved) found.shrunk_folder = shrunk_folder_of(found.folder);
   return saved;
 }
