@@ -34,7 +34,7 @@ foreach(example IN ITEMS PYTHON_LOG=skeletons/log.py PYTHON_KEYS=skeletons/keys.
                          NODE_API_KEPT=node/api-kept.js PYTHON_API_KEPT=python/causalcheck/_api_kept.py
                          NODE_API_POINTS=node/api-points.js NODE_API_STORM=node/api-storm.js
                          PYTHON_API_KEYS=python/causalcheck/_api_keys.py PYTHON_API_POINTS=python/causalcheck/_api_points.py
-                         PYTHON_API_BURST=python/causalcheck/_api_burst.py
+                         PYTHON_API_BURST=python/causalcheck/_api_burst.py NODE_API_DEVICES=node/api-devices.js
                          NODE_LOG=skeletons/log.js NODE_KEYS=skeletons/keys.js NODE_TEST=skeletons/suite.js
                          NODE_LIBRARY=node/causalcheck.js NODE_TYPES=node/causalcheck.d.ts)
   string(REPLACE "=" ";" example ${example})

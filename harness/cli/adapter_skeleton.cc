@@ -109,6 +109,7 @@ Skeleton node_skeleton(const Names& names, StoreKind kind, const OwnPlace& place
                     {"api.js", std::string(kNodeApi)},
                     {"api.d.ts", std::string(kNodeApiTypes)},
                     {"api-clock.js", std::string(kNodeApiClock)},
+                    {"api-devices.js", std::string(kNodeApiDevices)},
                     {"api-errors.js", std::string(kNodeApiErrors)},
                     {"api-idle.js", std::string(kNodeApiIdle)},
                     {"api-kept.js", std::string(kNodeApiKept)},

@@ -53,7 +53,7 @@ export interface Contract {
   stable_results?: boolean;
   /** What the links between `nodes` promise. By default messages may be late, lost, reordered and duplicated. */
   links?: 'datagram' | 'ordered' | 'at-least-once' | 'reliable' | 'fifo' | 'tcp';
-  /** False: `nodes` cannot recover from a crash. */
+  /** False: `nodes` cannot recover from a crash, or `devices` from a restart. */
   restarts?: boolean;
   /** A crash of one of `nodes` may undo the changes of its `kept` since its last finished sync. */
   kept_needs_sync?: boolean;
@@ -273,11 +273,30 @@ export interface NetworkContract<State = any> extends Contract {
   invariant?(states: (State | null)[], before: (State | null)[]): boolean | string | null | void;
 }
 
+/** One device of a local-first application, from a start of the application until it is closed. */
+export interface Device<Backend = any> {
+  readonly name: string;
+  /** The backend's methods. They return promises, and their arguments and results are copied. */
+  readonly backend: {[Name in keyof Backend]: Backend[Name] extends (...args: infer A) => infer R ? (...args: A) => Promise<Awaited<R>> : never};
+  /** Plain data that survives a restart. It is an empty object at first. */
+  readonly kept: Record<string, any>;
+  /** The members of `kept`, through calls that take up to 100 ms. */
+  readonly storage: {
+    getItem(key: string): Promise<any>,
+    setItem(key: string, value: unknown): Promise<void>,
+    removeItem(key: string): Promise<void>,
+  };
+  /** Calls `sync` in the background, with a pause of at least `ms` between two calls. It is called again after an error. */
+  every(ms: number, sync: () => unknown): void;
+}
+
 /** What a store is made from. A store that is reopened gets the same again. */
 export interface Environment extends Points {
   /** Nodes on a simulated network, to be returned in place of a table. `start` is called again after each crash. */
   nodes<Message = any, Kept = any, State = any>(
     count: number, start: (node: Node<Message, Kept>) => Soon<NodeVerbs<State>>, contract?: NetworkContract<State>): Verbs;
+  /** With `simulate`: a table with a device for each client. `backend` comes from `gated`, and `start` is called again at each restart. */
+  devices<Backend extends object>(backend: Backend, start: (device: Device<Backend>) => Soon<Verbs<any, any>>, contract?: Contract): Promise<Verbs>;
   /** This run's choice for an option of the store. The first one is its default. */
   draw<T>(name: string, choices: readonly T[]): T;
   /** An empty directory for this run. */

@@ -8,6 +8,7 @@ const {inspect, types} = require('node:util');
 /** @type {any} Its private members have no declarations. */
 const base = require('./causalcheck.js');
 const clock = require('./api-clock.js');
+const {devices} = require('./api-devices.js');
 const {Skip, errorFields, factsOf, failsTest, strays, markOutput} = require('./api-errors.js');
 const {OwnModel, hasMap} = require('./api-model.js');
 const {Network} = require('./api-network.js');
@@ -163,6 +164,11 @@ class ApiAdapter {
       now: () => runtime.world?.now() ?? clock.now(),
       /** @type {(count: number, start: (node: any) => any, contract?: object) => Network} */
       nodes: (count, start, contract) => new Network(count, start, contract),
+      /** @type {typeof devices} */
+      devices: (backend, start, contract) => {
+        if (!this.isSimulated) throw new TypeError('devices needs the option simulate');
+        return devices(backend, start, contract);
+      },
       /** @type {(object: any, methods: any) => any} */
       gated: (object, methods) => (this.isSimulated ? require('./simulation.js').gated(object, methods) : object),
       buggify: points.buggify.bind(points),
