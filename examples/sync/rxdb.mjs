@@ -1,4 +1,5 @@
 // RxDB with its localStorage storage on files, replicating over HTTP with another RxDB as the master.
+// With --no-overlaps nothing is written during a sync.
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -19,6 +20,7 @@ async function rowsIn(name, storage) {
 /** @type {import('../../adapters/sync/node/engine.js').Engine} */
 export default {
   documents: ['map'],
+  overlaps: !process.argv.includes('--no-overlaps'),
   async serve() {
     const rows = await rowsIn(`master-${randomUUID()}`, getRxStorageMemory());
     const master = rxStorageInstanceToReplicationHandler(rows.storageInstance, rows.conflictHandler, rows.database.token);
