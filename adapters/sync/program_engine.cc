@@ -29,6 +29,7 @@ constexpr std::chrono::seconds kAnswerLimit{60};
 constexpr std::chrono::seconds kEndLimit{2};
 constexpr std::chrono::milliseconds kLookForStop{100};
 constexpr std::size_t kMessagesMax = 100'000;
+constexpr std::size_t kEditsMax = 64;
 
 using AnswerReader = std::function<void(const JsonValue&)>;
 
@@ -126,6 +127,7 @@ struct WriteFormat {
     if (shape == Shape::kNested) request.json("path", path_json(write));
     if (write.act == Act::kIncrement) return request.json("by", std::to_string(write.by));
     request.text("key", write.entry.key);
+    if (write.act == Act::kEdit) request.number("which", write.which);
     if (write.entry.container) {
       request.text("makes", name_of(*write.entry.container));
     } else if (write.act == Act::kPut) {
@@ -273,16 +275,24 @@ class ProgramReplica final : public Replica {
 Abilities abilities_in(const JsonValue& hello) {
   hello.expect_only({"sync_protocol", "documents", "server", "stores", "moves", "claims",
                      "loses_messages", "syncs_partly", "refuses", "clock_bound_ms", "exchanges",
-                     "nests", "text_unit", "overlaps"});
+                     "nests", "text_unit", "overlaps", "deletes", "edits", "loads_later",
+                     "reuses_process"});
   static_cast<void>(hello["sync_protocol"].number(1, 1));
   Abilities can{hello["documents"].words<Shape>(), hello["server"].flag(),
                 !hello["stores"] || hello["stores"].flag(), hello["moves"].flag()};
   if (can.shapes.empty())
     hello["documents"].refuse("a list of some of " + listed(names_in(every<Shape>())));
   if (hello["nests"]) can.nests = hello["nests"].words<Shape>();
-  if (can.nests.empty() || can.nests.contains(Shape::kSet) || can.nests.contains(Shape::kNested)) {
+  if (can.nests.empty() || !std::ranges::all_of(can.nests, can_nest)) {
     hello["nests"].refuse("a list of some of list, map, text, counter");
   }
+  can.loads_later = hello["loads_later"].flag();
+  can.deletes = !hello["deletes"] || hello["deletes"].flag();
+  if (hello["edits"]) {
+    for (const JsonValue& name : hello["edits"].list(kEditsMax)) can.edits.push_back(name.text());
+  }
+  if (can.edits.empty() == can.shapes.contains(Shape::kCustom))
+    hello["documents"].refuse("a list that has custom if there are edits, and only then");
   can.promises = {hello["claims"].words<Guarantee>(), hello["loses_messages"].flag()};
   if (const JsonValue ms = hello["clock_bound_ms"]) can.clock_bound_ms = ms.number(0, 365 * kDayMs);
   if (const JsonValue rounds = hello["exchanges"]) can.exchanges = rounds.number(2, 100);
@@ -313,6 +323,7 @@ class ProgramEngine final : public Engine {
   Attempt<void> introduce() {
     return start(idle_["A"], "the adapter", {}, [&](const JsonValue& hello) {
       can_ = abilities_in(hello);
+      reuses_process_ = hello["reuses_process"].flag();
       if (const JsonValue unit = hello["text_unit"]) {
         text_unit_ = static_cast<TextUnit>(unit.index_in({"utf-16", "code-point", "utf-8"}));
       }
@@ -333,7 +344,7 @@ class ProgramEngine final : public Engine {
     }
     calendar_.begin_run();
     ++runs_;
-    opened_.clear();
+    clock_lags_.clear();
     shape_ = shape;
     server_clock_ = &server_clock;
     if (!can_.has_server) return {};
@@ -345,9 +356,13 @@ class ProgramEngine final : public Engine {
   }
 
   Attempt<std::unique_ptr<Replica>> open(const std::string& name, const WallClock& clock) override {
-    // A process serves the next run, too. But an application that restarts keeps nothing in memory.
+    // A process serves the next run, too. But an application that restarts keeps nothing in memory,
+    // and a clock goes back only in a new process.
     Process process = std::exchange(idle_[name], {});
-    if (!opened_.insert(name).second) process = {};
+    const std::int64_t lag = server_clock_->ms - clock.ms;
+    const auto [last_lag, is_first] = clock_lags_.try_emplace(name, lag);
+    if (!is_first && (std::exchange(last_lag->second, lag) != lag || !reuses_process_))
+      process = {};
     if (auto started = start(process, "replica " + name, clock); !started) return started.error();
     Attempt<JsonObject> request = opening(name, clock);
     if (!request) return request.error();
@@ -391,12 +406,13 @@ class ProgramEngine final : public Engine {
   const std::atomic<bool>* stop_;
   Abilities can_{};
   TextUnit text_unit_ = TextUnit::kUtf16;
+  bool reuses_process_ = false;
   Calendar calendar_{};
   Process server_{};
   std::map<std::string, Process> idle_{};
   std::uint64_t runs_ = 0;
   // Of this run:
-  std::set<std::string> opened_{};
+  std::map<std::string, std::int64_t> clock_lags_{};  // of each replica, at its last open
   Shape shape_ = Shape::kList;
   const WallClock* server_clock_ = nullptr;
   std::string address_{};

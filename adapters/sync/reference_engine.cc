@@ -328,6 +328,7 @@ Records Rules::compacted(Records snapshot, const std::vector<Record>& log) const
 
 std::unique_ptr<Engine> reference_engine(std::set<Shape> shapes, bool has_server,
                                          std::unique_ptr<Rules> rules, bool transacts) {
+  shapes.erase(Shape::kCustom);
   Abilities can{.shapes = std::move(shapes),
                 .has_server = has_server,
                 .moves = true,

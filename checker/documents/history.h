@@ -16,9 +16,14 @@ namespace causalcheck::documents {
 inline constexpr std::size_t kEventsMax = 2048;
 inline constexpr std::size_t kReplicasMax = 16;
 
-enum class Shape : std::uint8_t { kList, kSet, kMap, kText, kCounter, kNested };
+/// A custom document has edits of the user's own, and no model.
+enum class Shape : std::uint8_t { kList, kSet, kMap, kText, kCounter, kNested, kCustom };
 template <>
-inline constexpr std::array kNames<Shape>{"list", "set", "map", "text", "counter", "nested"};
+inline constexpr std::array kNames<Shape>{"list",    "set",    "map",   "text",
+                                          "counter", "nested", "custom"};
+
+/// Whether a nested document can hold a container of this shape.
+constexpr bool can_nest(Shape shape) { return shape != Shape::kSet && shape < Shape::kNested; }
 
 /// Whether entries have an order of their own. Others are kept sorted.
 constexpr bool is_sequence(Shape shape) { return shape == Shape::kList || shape == Shape::kText; }
@@ -55,7 +60,8 @@ struct Promises {
 };
 
 /// An item of a list, an element of a set, a key of a map, a character of a text, or the decimal
-/// value of a counter that is not 0. Only a key of a map has a value.
+/// value of a counter that is not 0, or all of a custom document as JSON. Only a key of a map has a
+/// value.
 ///
 /// A nested document is a map in which an entry may be a container: a map, list, text or counter.
 /// The only container in a list is a map, whose key is the value of its member "id".
@@ -92,7 +98,8 @@ enum class Act : std::uint8_t {
   kAdd,        // to a set
   kPut,        // into a map
   kIncrement,  // a counter
-  kDelete,     // from any but a counter
+  kEdit,       // a custom document; the key names the edit
+  kDelete,     // from any but those two
   kFlush,
   kRestart,  // a clean close, and an open
   kCrash,    // a kill, and an open
@@ -103,16 +110,17 @@ enum class Act : std::uint8_t {
   kQuiet,  // everybody syncs until all must agree; nothing is written afterwards
 };
 template <>
-inline constexpr std::array kNames<Act>{"insert", "move",    "add",     "put",   "increment",
-                                        "delete", "flush",   "restart", "crash", "sync",
-                                        "resend", "replace", "wait",    "quiet"};
+inline constexpr std::array kNames<Act>{"insert", "move",   "add",     "put",     "increment",
+                                        "edit",   "delete", "flush",   "restart", "crash",
+                                        "sync",   "resend", "replace", "wait",    "quiet"};
 
 /// How a replica receives everything.
 enum class Route : std::uint8_t { kSync, kUpdates, kSnapshot };
 template <>
 inline constexpr std::array kNames<Route>{"sync", "updates", "snapshot"};
 
-/// A sync that writes overlap is two events, with those writes between them.
+/// A sync that writes overlap is two events, with those writes between them. An open that the next
+/// event overlaps has only its start.
 enum class Part : std::uint8_t { kWhole, kStart, kEnd };
 template <>
 inline constexpr std::array kNames<Part>{"whole", "start", "end"};
@@ -126,11 +134,12 @@ constexpr bool may_follow_quiet(Act act) { return act == Act::kRestart || receiv
 /// The write that brings something new into a document of this shape.
 constexpr Act adding_to(Shape shape) {
   if (is_sequence(shape)) return Act::kInsert;
+  if (shape == Shape::kCustom) return Act::kEdit;
   return shape == Shape::kSet ? Act::kAdd : shape == Shape::kCounter ? Act::kIncrement : Act::kPut;
 }
 /// Whether a container of this shape takes `act`. Those in a nested document have their own shapes.
 constexpr bool fits(Act act, Shape shape) {
-  if (act == Act::kDelete) return shape != Shape::kCounter;
+  if (act == Act::kDelete) return shape != Shape::kCounter && shape != Shape::kCustom;
   return !is_write(act) || act == adding_to(shape) || (act == Act::kMove && shape == Shape::kList);
 }
 
@@ -159,7 +168,7 @@ struct Event {
   std::int64_t by = 0;       // of an increment
   bool more = false;         // of a write: the next event is in the same transaction
   Route via = Route::kSync;  // of a resend or a replacement
-  Part part = Part::kWhole;  // of a sync
+  Part part = Part::kWhole;  // of a sync or an open
   bool during_sync = false;  // of a write: it races a sync with the server, so no view follows
   bool failed = false;       // of such a write: it may or may not have taken effect
 

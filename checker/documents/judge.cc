@@ -43,7 +43,13 @@ struct Sight {
   std::size_t count = 0;
 };
 
-/// Checks a flat list, set, map or counter.
+/// A view of a custom document, and its event.
+struct Witness {
+  const Shown* shown = nullptr;
+  std::size_t event = 0;
+};
+
+/// Checks a flat list, set, map or counter, or a custom document.
 class Judge {
  public:
   explicit Judge(const History& history, const Indexes& inner_writes = {})
@@ -59,6 +65,10 @@ class Judge {
       const Event& event = history_.events[now_];
       follow(event);
       for (const Shown& shown : event.shows) {
+        if (history_.shape == Shape::kCustom) {
+          judge_same_edits(shown);
+          continue;
+        }
         look_at_published(shown);
         look_at(shown);
       }
@@ -82,6 +92,7 @@ class Judge {
     const auto some = [&](auto is) {
       return std::any_of(history_.events.begin(), history_.events.end(), is);
     };
+    if (history_.shape == Shape::kCustom) return id == Guarantee::kConvergence;
     if (id == Guarantee::kOutcome) return some([](const Event& e) { return e.refused; });
     if (id == Guarantee::kOrder) return list;
     if (id >= Guarantee::kReload) return false;  // compare_whole_views counts these
@@ -275,6 +286,25 @@ class Judge {
     for (const std::size_t write : evident) holder.has.set(write);
   }
 
+  /// That the same edits always give the same view, wherever it is certain which ones it has.
+  void judge_same_edits(const Shown& shown) {
+    if (may_follow_quiet(event_at(now_).act)) return;  // compare_whole_views checks those
+    const Holder& holder = holders_[shown.replica];
+    const Writes has = holder.has | surviving_;
+    if (has != holder.can_have) return;
+    const auto [first, is_new] = witnesses_.try_emplace(has, Witness{&shown, now_});
+    if (is_new) return;
+    ++report_.judged[Guarantee::kConvergence];
+    const Witness& witness = first->second;
+    if (shown.view == witness.shown->view) return;
+    add_finding(report_, {.guarantee = Guarantee::kConvergence,
+                          .event = now_,
+                          .replica = shown.replica,
+                          .key = text_of(shown.view),
+                          .other_replica = witness.shown->replica,
+                          .earlier = witness.event});
+  }
+
   /// That `value` lies between the least and the greatest sum of `owed` and of any other increments
   /// that the replica can have.
   bool expect_sum(Guarantee id, std::int64_t value, const Writes& owed) {
@@ -445,6 +475,7 @@ class Judge {
   std::size_t viewer_ = 0;
   std::optional<std::size_t> published_{};  // of the view that is being checked
   std::vector<Sight> sights_{};
+  std::unordered_map<Writes, Witness> witnesses_{};  // the first view with these edits
   Report report_{};
 };
 

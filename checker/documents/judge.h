@@ -25,6 +25,7 @@ struct Finding {
   Path path{};                             // of the container that `key` is in
   std::string expected{};                  // of a counter: "7", or "5 to 9"
   std::optional<std::size_t> published{};  // the view is this one of Shown::published
+  std::optional<std::size_t> earlier{};    // `other_replica` had the same edits at this event
 };
 
 struct Report {

@@ -64,6 +64,7 @@ class ViewComparer {
   }
 
   void expect(Finding finding, const Shown& shown, const View& view) {
+    if (history_.shape == Shape::kCustom && view.empty()) return;  // its first view is unknown
     ++report_.judged[finding.guarantee];
     if (shown.view == view) return;
     Place place = first_difference(shown.view, view);

@@ -242,11 +242,12 @@ std::string why_not_strict(const CampaignSummary& summary) {
   }
   if (undeclared.empty()) return {};
   const std::vector<std::string> all = gaps_to_declare(summary);
-  return fmt::format(
-      R"(strict, and not tested: {}; to accept that, add untested: ["{}"] to {}, or pass --untested {})",
-      listed(undeclared), fmt::join(all, R"(", ")"),
-      coverage.decided.empty() ? "the options of serve" : "the contract",
-      shell_word(fmt::format("{}", fmt::join(all, ","))));
+  const std::string declaration =
+      fmt::format(R"(add untested: ["{}"] to {}, or )", fmt::join(all, R"(", ")"),
+                  coverage.decided.empty() ? "the options of serve" : "the contract");
+  return fmt::format("strict, and not tested: {}; to accept that, {}pass --untested {}",
+                     listed(undeclared), summary.clients == 0 ? "" : declaration,
+                     shell_word(fmt::format("{}", fmt::join(all, ","))));
 }
 
 }  // namespace causalcheck

@@ -35,6 +35,9 @@ struct Abilities {
   bool deterministic = false;                        // the same plan gives the same history
   std::set<Shape> nests{Shape::kList, Shape::kMap};  // the containers in a nested document
   bool overlaps = false;                             // a replica takes writes while it syncs
+  bool loads_later = false;  // `open` may return before that, and `read` waits for it
+  bool deletes = true;
+  std::vector<std::string> edits{};  // the names of those of a custom document
 };
 
 /// A change that an application makes to what its replica shows.
@@ -48,6 +51,7 @@ struct Write {
   Shape container = Shape::kList;  // the shape of what is edited
   std::int64_t by = 0;             // increment
   std::string text_before{};       // in a text: all that precedes the edit, to count in any unit
+  std::size_t which = 0;           // edit: decides what it picks
 };
 
 /// What a replica may be able to do beyond the calls that all have.

@@ -47,6 +47,8 @@ std::string deed_text(const Event& event, const History& history) {
       return "puts " + entry_text(event.entry, Shape::kMap);
     case Act::kIncrement:
       return fmt::format("adds {}", event.by);
+    case Act::kEdit:
+      return "edits with " + key;
     case Act::kResend:
       return route_text(event, history) + " again";
     case Act::kReplace:
@@ -106,6 +108,13 @@ std::string complaint(const Finding& finding, const History& history) {
     for (const Entry& entry : *part->view) {
       if (entry.key == finding.key) seen = entry_text(entry, part->shape) + where;
     }
+  }
+  if (finding.earlier) {
+    const Event& earlier = history.events[*finding.earlier];
+    return fmt::format("{}, but with the same edits {} showed {} at event {}", all,
+                       visible(history.replicas[finding.other_replica]),
+                       part_of(shown_in(earlier, finding.other_replica)->view),
+                       *finding.earlier + 1);
   }
   if (finding.guarantee == Guarantee::kConvergence && finding.other_replica == finding.replica) {
     return fmt::format("{} as a fresh replica that has received everything, but showed {} before",
@@ -205,6 +214,7 @@ std::string entry_text(const Entry& entry, Shape shape) {
 std::string view_text(const View& view, Shape shape) {
   if (shape == Shape::kText) return '"' + visible(text_of(view)) + '"';
   if (shape == Shape::kCounter) return std::to_string(counter_of(view));
+  if (shape == Shape::kCustom) return visible(text_of(view));
   std::string text;
   for (const Entry& entry : view) text += (text.empty() ? "" : " ") + entry_text(entry, shape);
   return shape == Shape::kList ? '[' + text + ']' : '{' + text + '}';
@@ -214,6 +224,7 @@ std::string event_text(const Event& event, const History& history) {
   std::string text = deed_text(event, history) + path_text(event.path);
   if (has_replica(event.act)) text.insert(0, visible(history.replicas[event.replica]) + ' ');
   if (reopens(event.act) && event.ms > 0) text += ", clock " + span_text(event.ms) + " back";
+  if (reopens(event.act) && event.part == Part::kStart) text += ", and while it loads";
   if (event.more) text += ", and in the same transaction";
   if (event.refused) text += ", to be refused";
   if (event.failed) text += ", and gets an error";

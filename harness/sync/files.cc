@@ -46,7 +46,7 @@ Deed deed_in(Members& json, Shape shape, const Names& replicas) {
   deed.act = json["do"].word<Act>();
   if (shape != Shape::kNested) {
     if (!fits(deed.act, shape)) json["do"].refuse("something that a " + name_of(shape) + " can do");
-  } else if (deed.act == Act::kAdd || deed.act == Act::kMove) {
+  } else if (deed.act == Act::kAdd || deed.act == Act::kMove || deed.act == Act::kEdit) {
     json["do"].refuse("something that a nested document can do");
   } else if (is_write(deed.act) && json["in"]) {
     for (const JsonValue& key : json["in"].list(kPathKeysMax)) deed.path.push_back(key.text());
@@ -78,9 +78,7 @@ std::optional<Shape> container_made(Members& json, Act act, Shape document) {
   if (!can_make || !json["makes"]) return std::nullopt;
   const auto shape = json["makes"].word<Shape>();
   if (act == Act::kInsert && shape != Shape::kMap) json["makes"].refuse("map, in a list");
-  if (shape == Shape::kSet || shape == Shape::kNested) {
-    json["makes"].refuse("one of list, map, text, counter");
-  }
+  if (!can_nest(shape)) json["makes"].refuse("one of list, map, text, counter");
   return shape;
 }
 
@@ -140,7 +138,8 @@ class HistoryLines {
     event.entry.container = container_made(json, event.act, history.shape);
     if (event.act == Act::kPut && !event.entry.container) event.entry.value = json["value"].text();
     if (event.act == Act::kSync) event.partly = json["partly"].flag();
-    if (event.act == Act::kSync && json["part"]) event.part = json["part"].word<Part>();
+    if ((event.act == Act::kSync || (reopens(event.act) && !quiet_)) && json["part"])
+      event.part = json["part"].word<Part>();
     if (is_write(event.act) && !event.refused) event.during_sync = json["during_sync"].flag();
     if (event.during_sync) event.failed = json["failed"].flag();
     if (receives_all(event.act) && !quiet_)
@@ -181,7 +180,7 @@ class HistoryLines {
   }
 
   void count_keys(const View& view, Shape shape) {
-    if (shape == Shape::kCounter) return;
+    if (shape == Shape::kCounter || shape == Shape::kCustom) return;
     for (const Entry& entry : view) {
       keys_.insert(entry.key);
       if (entry.container) count_keys(entry.inside, *entry.container);
@@ -238,10 +237,11 @@ Step step_in(const JsonValue& object, const Plan& plan) {
   auto step = deed_in<Step>(json, plan.shape, replica_names(plan.replicas));
   if (step.act == Act::kQuiet) json["do"].refuse("a step: every run ends with a full sync anyway");
   if (has_which(step.act)) step.which = json["which"].number(0, kChoiceMax);
+  if (step.act == Act::kEdit) step.edit = json["key"].text();
   if (step.act == Act::kSync && json["partly"]) {
     step.partly = static_cast<std::uint32_t>(json["partly"].number(0, kChoiceMax));
   }
-  if (is_write(step.act) && json["during"]) {
+  if ((is_write(step.act) || reopens(step.act)) && json["during"]) {
     step.during = static_cast<std::uint32_t>(json["during"].number(0, kDuringMax));
   }
   step.makes = container_made(json, step.act, plan.shape);
@@ -258,6 +258,7 @@ std::string steps_json(const std::vector<Step>& steps, const Names& replicas) {
   Names lines;
   for (const Step& step : steps) {
     JsonObject line = deed_json(step, replicas);
+    if (step.act == Act::kEdit) line.text("key", step.edit);
     if (has_which(step.act)) line.number("which", step.which);
     if (step.partly) line.number("partly", *step.partly);
     if (step.during) line.number("during", *step.during);

@@ -56,6 +56,13 @@ std::string map_json(JsonObject object, const View& view) {
   return object.str();
 }
 
+/// An object could not hold a key twice.
+std::string pairs_json(const View& view) {
+  nlohmann::json pairs = nlohmann::json::array();
+  for (const Entry& entry : view) pairs.push_back(nlohmann::json::array({entry.key, entry.value}));
+  return dump_json(pairs);
+}
+
 }  // namespace
 
 std::vector<JsonValue> JsonValue::list(std::size_t size_max) const {
@@ -65,6 +72,7 @@ std::vector<JsonValue> JsonValue::list(std::size_t size_max) const {
 
 View JsonValue::view(Shape shape) const {
   if (shape == Shape::kCounter) return counter_view(signed_number(-kCounterMax, kCounterMax));
+  if (shape == Shape::kCustom) return {{dump_json(parsed())}};
   View view;
   if (shape == Shape::kText) {
     const std::string all = text();
@@ -72,6 +80,12 @@ View JsonValue::view(Shape shape) const {
     if (view.size() > kKeysMax) refuse("a text of at most " + counted(kKeysMax, "character"));
   } else if (shape == Shape::kList || shape == Shape::kSet) {
     for (const JsonValue& key : list(kKeysMax)) view.push_back({key.text()});
+  } else if (shape == Shape::kMap && parsed().is_array()) {
+    for (const JsonValue& row : list(kKeysMax)) {
+      const std::vector<JsonValue> pair = row.list(2);
+      if (pair.size() == 2) view.push_back({pair[0].text(), pair[1].text()});
+      if (pair.size() != 2) row.refuse("a key and its value");
+    }
   } else if (!parsed().is_object() || parsed().size() > kKeysMax) {
     refuse("an object of no more than " + grouped(kKeysMax) + " keys");
   } else {
@@ -85,7 +99,10 @@ View JsonValue::view(Shape shape) const {
 }
 
 std::string view_json(const View& view, Shape shape) {
+  if (shape == Shape::kMap && std::ranges::adjacent_find(view, {}, &Entry::key) != view.end())
+    return pairs_json(view);
   if (shape == Shape::kMap || shape == Shape::kNested) return map_json({}, view);
+  if (shape == Shape::kCustom) return text_of(view);
   if (shape == Shape::kCounter) return std::to_string(counter_of(view));
   JsonWriter json;
   if (shape == Shape::kText) {

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "checker/history.h"
+#include "checker/visible.h"
 #include "harness/sync/write_maker.h"
 #include "harness/workload/plan/choices.h"
 #include "harness/workload/plan/split_mix.h"
@@ -29,7 +30,7 @@ struct PlannedContainer {
 };
 
 /// Draws steps. Each run has habits of its own: how many keys there are to quarrel over, how often
-/// replicas sync, and who stays offline.
+/// replicas sync, who stays offline, and which edits they make.
 class StepSource {
  public:
   StepSource(const PlanOptions& options, const Abilities& can, Shape shape, std::uint64_t seed)
@@ -46,14 +47,18 @@ class StepSource {
     offline_ = below(2 * options.replicas);
     transactions_permille_ = std::min(900U, 450 * transaction_choices_.next(4));
     overlaps_permille_ = can.overlaps ? 200 * overlap_choices_.next(4) : 0;
+    deletes_ = can.deletes && !Choices(split_mix(~seed)).chance(200);
     if (shape == Shape::kNested) plan_shared_containers();
+    if (shape == Shape::kCustom) plan_custom_edits();
   }
 
   /// The edits that precede the write `last` in its transaction. They have choices of their own, so
   /// that an engine without transactions, which leaves them out, still gets a whole run.
   std::vector<Step> edits_before(const Step& last) {
     std::vector<Step> edits;
-    if (!is_write(last.act) || last.refused || !opening_.empty()) return edits;
+    if (!is_write(last.act) || last.act == Act::kEdit || last.refused || last.during ||
+        !opening_.empty())
+      return edits;
     std::swap(choices_, transaction_choices_);
     std::size_t count =
         choices_.chance(transactions_permille_) ? 1 + below(kTransactionEditsMax - 1) : 0;
@@ -118,6 +123,7 @@ class StepSource {
     if (last.act == Act::kSync && unsaved_.contains(last.replica) && strikes(Fault::kCrash, 200)) {
       return reopening(Act::kCrash, last.replica);
     }
+    if (reopens(last.act) && last.during) return while_loading(last.replica);
     if (reopens(last.act) && choices_.chance(600)) return write(last.replica);
     if (choices_.chance(60)) offline_ = below(2 * options_.replicas);
     const std::size_t replica = choices_.chance(350) ? last.replica : below(options_.replicas);
@@ -141,6 +147,15 @@ class StepSource {
   Step reopening(Act act, std::size_t replica) {
     Step step{.act = act, .replica = replica};
     if (strikes(Fault::kClockBack, 600)) step.ms = can_.clock_bound_ms >> choices_.next(3);
+    if (can_.loads_later && choices_.chance(600)) step.during = 0;
+    return step;
+  }
+
+  Step while_loading(std::size_t replica) {
+    if (!can_write_unloaded(shape_) || choices_.chance(600)) return sync(replica);
+    Step step = write_beside_server(replica);
+    if (step.act == Act::kPut) step.which = kStringKeys + new_elements_++;
+    step.during = 0;
     return step;
   }
 
@@ -168,11 +183,28 @@ class StepSource {
   Step write_beside_server(std::size_t replica) {
     constexpr std::array kWaitsMs{0U, 0U, 1U, 2U, 4U, 8U, 16U, 32U};
     Step step{.act = adding_to(shape_), .replica = replica};
+    if (step.act == Act::kEdit) step = custom_edit(replica);
     if (step.act == Act::kPut) step.which = below(keys_);
     if (step.act == Act::kAdd) step.which = kStringKeys + new_elements_++;
     if (step.act == Act::kIncrement) step.by = 1 + choices_.next(9);
     step.during = kWaitsMs.at(below(kWaitsMs.size()));
     return step;
+  }
+
+  /// Leaves some edits out, so that one defect does not end every run. With a single editor nothing
+  /// is concurrent.
+  void plan_custom_edits() {
+    while (edits_.empty()) {
+      for (const std::string& name : can_.edits) edits_.insert(edits_.end(), below(4), name);
+    }
+    has_one_editor_ = choices_.chance(333);
+  }
+
+  Step custom_edit(std::size_t replica) {
+    return {.act = Act::kEdit,
+            .replica = has_one_editor_ ? 0 : replica,
+            .which = below(1'000'000),
+            .edit = edits_[below(edits_.size())]};
   }
 
   /// Opens the run with containers that all receive, so that they edit the same ones.
@@ -225,8 +257,8 @@ class StepSource {
     Step step = edit_of(container.shape, replica);
     step.path = container.path;
     const bool in_list = container.shape == Shape::kList && step.act == Act::kInsert;
-    const bool can_nest = step.act == Act::kPut || (in_list && can_.nests.contains(Shape::kMap));
-    if (can_nest && step.path.size() < kPathKeysMax && choices_.chance(350)) {
+    const bool may_nest = step.act == Act::kPut || (in_list && can_.nests.contains(Shape::kMap));
+    if (may_nest && step.path.size() < kPathKeysMax && choices_.chance(350)) {
       step.makes = in_list ? Shape::kMap : nested_shape();
       remember_container(step);
     }
@@ -263,13 +295,14 @@ class StepSource {
   }
 
   Step edit_of(Shape shape, std::size_t replica) {
+    if (shape == Shape::kCustom) return custom_edit(replica);
     Step step{.act = adding_to(shape), .replica = replica};
     if (shape == Shape::kCounter) {
       step.by = 1 + choices_.next(9);
       if (choices_.chance(200)) step.by = -step.by;
       return step;
     }
-    if (choices_.chance(shape == Shape::kSet ? 450 : 250)) {
+    if (choices_.chance(shape == Shape::kSet ? 450 : 250) && deletes_) {
       step.act = Act::kDelete;
     } else if (moves_ && choices_.chance(350)) {
       step.act = Act::kMove;
@@ -303,6 +336,9 @@ class StepSource {
   std::size_t keys_ = 1;
   std::uint32_t syncs_permille_ = 0;
   bool moves_ = false;
+  bool deletes_ = true;
+  std::vector<std::string> edits_{};  // of a custom document, each as often as its weight
+  bool has_one_editor_ = false;
   std::set<std::size_t> unsaved_{};  // replicas with own writes that they have not stored
   std::size_t offline_ = 0;          // nobody, half of the time
 };
@@ -313,6 +349,9 @@ std::string obstacle_to(const Step& step, const Abilities& can) {
     if (!can.faults.contains(fault)) return "does not support " + name_of(fault);
   }
   if (step.act == Act::kMove && !can.moves) return "has no moves";
+  if (step.act == Act::kDelete && !can.deletes) return "has no deletes";
+  if (step.act == Act::kEdit && std::ranges::count(can.edits, step.edit) == 0)
+    return "has no edit " + visible(step.edit);
   if ((step.act == Act::kFlush || reopens(step.act)) && !can.stores) return "stores nothing";
   if (step.makes && !can.nests.contains(*step.makes)) return "nests no " + name_of(*step.makes);
   if ((step.act == Act::kSync || receives_all(step.act)) &&

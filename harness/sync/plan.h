@@ -40,8 +40,10 @@ struct Step {
   bool more = false;
   Route via = Route::kSync;  // resend, replace; a sync, if the replica has no such export
   /// Of a write that follows a sync of its replica, or another such write: it is made during that
-  /// sync, after so many milliseconds, or between peers after so many turns.
+  /// sync, after so many milliseconds, or between peers after so many turns. Of a restart or a
+  /// crash: the next step is taken while the replica still loads, if it is one that can be.
   std::optional<std::uint32_t> during{};
+  std::string edit{};  // its name, in a custom document; `which` decides what it picks
   bool operator==(const Step&) const = default;
 };
 
@@ -72,6 +74,11 @@ struct PlanOptions {
 
 /// Errors: the first thing in `plan` that such an engine cannot do.
 [[nodiscard]] Attempt<void> expect_runnable(const Plan& plan, const Abilities& can);
+
+/// Whether such a document has a write that depends on nothing that is stored.
+constexpr bool can_write_unloaded(Shape shape) {
+  return shape == Shape::kSet || shape == Shape::kMap || shape == Shape::kCounter;
+}
 
 /// "A", "B", ...
 [[nodiscard]] std::vector<std::string> replica_names(std::size_t count);

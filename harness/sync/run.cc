@@ -89,12 +89,9 @@ class Player {
       if (auto opened = open_empty(replica); !opened) return opened;
     }
     for (std::span<const Step> left = plan_.steps; !left.empty();) {
-      std::size_t count = 1;
-      while (count < left.size() && continues(left[count - 1], left[count])) ++count;
-      while (count < left.size() && can_.overlaps && overlaps(left[count], left[0], plan_.shape))
-        ++count;
+      const std::size_t count = steps_taken_together(left);
       auto taken = is_write(left[0].act) ? take_writes(left.first(count))
-                   : count == 1          ? take(left[0])
+                   : count == 1          ? take(left[0], overlaps_open(left))
                    : left[0].peer        ? write_between_peers(left[0], left.subspan(1, count - 1))
                                          : write_beside_server(left[0], left.subspan(1, count - 1));
       if (!taken) return taken;
@@ -118,6 +115,31 @@ class Player {
     std::string name{};  // a replacement has a new one
   };
 
+  [[nodiscard]] std::size_t steps_taken_together(std::span<const Step> left) const {
+    std::size_t count = 1;
+    while (count < left.size() && continues(left[count - 1], left[count])) ++count;
+    while (count < left.size() && can_.overlaps && overlaps(left[count], left[0], plan_.shape))
+      ++count;
+    return count;
+  }
+
+  /// Whether the second of `steps` is taken while the replica of the first still loads. A write
+  /// cannot follow or replace what is not loaded yet, so it has to be independent of all that.
+  [[nodiscard]] bool overlaps_open(std::span<const Step> steps) const {
+    const Step& open = steps[0];
+    if (!can_.loads_later || !reopens(open.act) || !open.during || steps.size() < 2) return false;
+    const Step& next = steps[1];
+    if (next.replica != open.replica || steps_taken_together(steps.subspan(1)) > 1) return false;
+    if (next.act == Act::kSync) return true;
+    const auto has_its_key = [&](const Step& one) {
+      return one.act == next.act && one.which == next.which;
+    };
+    return open.act == Act::kRestart && can_write_unloaded(plan_.shape) &&
+           next.act == adding_to(plan_.shape) && !next.more &&
+           !history_.promises.claims.contains(Guarantee::kCausal) &&
+           (next.act == Act::kIncrement || std::ranges::none_of(taken_, has_its_key));
+  }
+
   Attempt<void> open(std::size_t replica) {
     auto opened = engine_.open(devices_[replica].name, devices_[replica].clock);
     if (!opened) return opened.error();
@@ -129,7 +151,7 @@ class Player {
     if (auto opened = open(replica); !opened) return opened;
     const Attempt<View> view = devices_[replica].replica->read();
     if (!view) return view.error();
-    if (view->empty()) return {};
+    if (view->empty() || plan_.shape == Shape::kCustom) return {};
     return Refusal::because(fmt::format(
         "{} shows {} before anything was written. Each run needs a new document: keep nothing "
         "outside the folder that open is given",
@@ -141,12 +163,13 @@ class Player {
     for (Device& device : devices_) device.clock.ms += static_cast<std::int64_t>(ms);
   }
 
-  Attempt<void> take(const Step& step) {
+  Attempt<void> take(const Step& step, bool is_overlapped = false) {
     Event event{.act = step.act,
                 .replica = step.replica,
                 .peer = step.peer,
                 .partly = step.partly.has_value(),
-                .ms = step.ms};
+                .ms = step.ms,
+                .part = is_overlapped ? Part::kStart : Part::kWhole};
     pass(step.act == Act::kWait ? step.ms : kStepMs);
     if (reopens(step.act)) {
       const auto behind = static_cast<std::uint64_t>(clock_.ms - devices_[step.replica].clock.ms);

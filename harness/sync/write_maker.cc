@@ -99,6 +99,11 @@ std::optional<MadeWrite> WriteMaker::make(const Step& step, const View& document
 
 bool WriteMaker::add_entry(const Step& step, const View& view, Write& write) {
   if (step.act == Act::kIncrement) return true;
+  if (step.act == Act::kEdit) {
+    write.entry.key = step.edit;
+    write.which = step.which;
+    return true;
+  }
   const std::string mark(step.refused ? 1 : 0, kRefusedMark);
   if (step.act == Act::kAdd) {
     write.entry.key = fmt::format("{}e{}", mark, step.which);

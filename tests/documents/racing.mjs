@@ -1,9 +1,9 @@
 // A map of operations with Lamport timestamps, whose syncs take a while. The first argument is "server" or "peers", and the second
-// names what is wrong with it, or what it does that is allowed.
+// names what is wrong with it, or what it does that is allowed. With a third, it is a custom document.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-const [through, habit] = process.argv.slice(2);
+const [through, habit, custom] = process.argv.slice(2);
 /** @typedef {{id: string, time: number, key: string, value?: string}} Operation */
 
 /** @param {Iterable<Operation>} operations */
@@ -14,7 +14,14 @@ function rowsOf(operations) {
 
 /** @type {import('../../adapters/sync/node/engine.js').Engine} */
 export default {
-  documents: ['map'],
+  documents: [custom ? 'custom' : 'map'],
+  ...(custom && {
+    edits: {
+      set: (replica, pick) => replica.put(`k${pick(3)}`, `v${pick(100)}`),
+      clear: (replica, pick) => replica.delete(`k${pick(3)}`),
+    },
+  }),
+  deletes: habit !== 'has-no-deletes',
   stores: false,
   overlaps: habit !== 'opts-out',
   ...(through === 'server' && { serve: (/** @type {{folder: string}} */ { folder }) => ({ address: `${folder}/log` }) }),
@@ -39,21 +46,26 @@ export default {
       for (const one of operations) known.set(one.id, one);
       atStart = undefined;
       publish();
+      if (habit === 'clears' && shown.k0) write('k0');
     }
     /** @param {string} key @param {string} [value] */
     function write(key, value) {
       if (habit === 'refuses' && atStart) throw new Error('busy');
       if (habit === 'throws' && value === undefined && writes > 2) throw new RangeError(`no row ${writes}`);
+      if (habit === 'has-no-deletes' && value === undefined) throw new Error('no deletes');
+      if (habit === 'has-three-bugs' && key === 'k2') throw new Error('a long key');
+      if (habit === 'has-three-bugs' && key === 'k3') throw new Error('a longer key');
       const id = `${replica}${++writes}`;
       known.set(id, { id, key, value, time: 1 + Math.max(0, ...[...known.values()].map(({ time }) => time)) });
       publish();
     }
-    const outgoing = () => [...known.values()].filter(({ value }) => habit !== (value ? 'keeps-puts' : 'keeps-deletes'));
+    const outgoing = () => [...known.values()].filter(({ value }) => !(value ? ['keeps-puts'] : ['keeps-deletes', 'has-three-bugs']).includes(habit));
+    const pairs = () => [...Object.entries(shown), ...habit === 'doubles' && known.size > 2 ? [['k0', shown.k0]] : []].filter(([, value]) => value);
 
     return {
       put: write,
       delete: (key) => write(key),
-      read: () => shown,
+      read: () => (habit === 'lists' || habit === 'doubles' ? pairs() : shown),
       onChange: (listener) => (emit = listener),
       connect({ send }) {
         atStart = new Map(known);

@@ -2,7 +2,7 @@
 // docs/reference/sync-engines.md says what each part has to do. Every function may be async.
 
 type Soon<T> = T | Promise<T>;
-export type Shape = 'list' | 'set' | 'map' | 'text' | 'counter' | 'nested';
+export type Shape = 'list' | 'set' | 'map' | 'text' | 'counter' | 'nested' | 'custom';
 /** The keys and indexes that lead to a container. Only the methods of a nested document get one. */
 export type Path = (string | number)[];
 
@@ -22,6 +22,11 @@ export interface Engine {
   syncsPartly?: boolean;
   refuses?: boolean;
   overlaps?: boolean;
+  loadsLater?: boolean;
+  reusesProcess?: boolean;
+  deletes?: boolean;
+  /** Those of a custom document. `replica` is what `open` returned, and `pick(n)` gives a whole number below `n`. */
+  edits?: Record<string, (replica: any, pick: (count: number) => number) => unknown>;
   clockBoundMs?: number;
   exchanges?: number;
   nests?: ('list' | 'map' | 'text' | 'counter')[];
@@ -36,7 +41,9 @@ export interface Server {
 }
 
 export interface Replica {
-  read(): Soon<Iterable<unknown> | Record<string, unknown> | string | number>;
+  /** Whatever the edits of a custom document need. */
+  [more: string]: unknown;
+  read(): Soon<Iterable<unknown> | Record<string, unknown> | string | number | boolean | null>;
   /** `item` is a string, or in a nested document also a new map, `{ id: string }`. */
   insert?(item: any, at: number, path?: Path): unknown;
   move?(item: string, from: number, at: number): unknown;

@@ -22,7 +22,8 @@ globalThis.Date = new Proxy(Date, {
 /** A mistake in the module, for which a stack would say nothing. */
 class Misuse extends Error {}
 
-const SETTINGS = ['documents', 'claims', 'stores', 'moves', 'losesMessages', 'syncsPartly', 'refuses', 'clockBoundMs', 'exchanges', 'nests', 'textUnit', 'overlaps'];
+const SETTINGS = ['documents', 'claims', 'stores', 'moves', 'losesMessages', 'syncsPartly', 'refuses', 'clockBoundMs', 'exchanges', 'nests', 'textUnit', 'overlaps', 'deletes', 'edits',
+  'loadsLater', 'reusesProcess'];
 /** The optional methods of a replica, by their names in the protocol. */
 const EXTRAS = { transact: 'transact', updates: 'exportUpdates', snapshot: 'exportSnapshot' };
 const PUBLISHED_MAX = 64;
@@ -39,10 +40,22 @@ function call(name, ...given) {
   return opened[name](...given);
 }
 
-/** Tosses that are the same for the same seed. @param {number} seed */
+/** Random bytes that are the same for the same seed. @param {number} seed */
+function bytesOf(seed) {
+  let draws = 0;
+  return () => createHash('sha256').update(`${seed} ${draws++}`).digest();
+}
+
+/** @param {number} seed */
 function coinOf(seed) {
-  let tosses = 0;
-  return () => createHash('sha256').update(`${seed} ${tosses++}`).digest()[0] < 128;
+  const next = bytesOf(seed);
+  return () => next()[0] < 128;
+}
+
+/** The seed 0, which shrinking tries, always picks 0. @param {number} seed */
+function pickOf(seed) {
+  const next = bytesOf(seed);
+  return (/** @type {number} */ count) => (seed === 0 || count < 1 ? 0 : next().readUInt32BE() % count);
 }
 
 /** @type {string[]} */
@@ -53,7 +66,8 @@ const encode = (message) => serialize(message).toString('base64');
 const send = (message) => void outgoing.push(encode(message));
 
 /** Calls the method for one write. Only a nested document gets a path. @param {any} request */
-function edit({ do: name, key, value, makes, at, from, by, path }) {
+function edit({ do: name, key, value, makes, at, from, by, path, which }) {
+  if (name === 'edit') return engine.edits?.[key](opened, pickOf(which));
   const empty = /** @type {Record<string, unknown>} */ ({ map: {}, list: [], text: '', counter: 0 })[makes];
   /** @type {Record<string, unknown[]>} */
   const given = {
@@ -147,7 +161,7 @@ function viewsByEvents(view) {
   if (!watched.changes) return {};
   const changes = watched.changes.splice(0);
   const before = watched.view;
-  watched.view = plain(view);
+  watched.view = plain(watched.document === 'map' && Array.isArray(view) ? Object.fromEntries(view) : view);
   if (before === undefined) return {};
   /** @type {unknown[]} */
   const published = [];
@@ -171,7 +185,7 @@ const handlers = {
     const { open, serve, ...settings } = engine;
     const told = Object.entries(settings).map(([name, value]) => {
       if (!SETTINGS.includes(name)) throw new Misuse(`"${name}" has no meaning; known are open, serve, ${SETTINGS.join(', ')}`);
-      return [name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`), value];
+      return [name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`), name === 'edits' ? Object.keys(value ?? {}) : value];
     });
     return { sync_protocol: 1, server: serve !== undefined, overlaps: true, ...Object.fromEntries(told) };
   },
@@ -184,12 +198,12 @@ const handlers = {
     opened = await engine.open({ document, folder, replica, server });
     isReplica = true;
     const has = (/** @type {string} */ name) => typeof opened?.[name] === 'function';
-    const changes = has('onChange') ? /** @type {any[]} */ ([]) : undefined;
+    const changes = has('onChange') && document !== 'custom' ? /** @type {any[]} */ ([]) : undefined;
     Object.assign(watched, { document, view: undefined, changes });
     if (changes) await call('onChange', (/** @type {unknown} */ change) => noteChange(changes, change));
     return { extras: Object.entries(EXTRAS).filter(([, method]) => has(method)).map(([extra]) => extra) };
   },
-  ...Object.fromEntries(['insert', 'move', 'add', 'put', 'increment', 'delete'].map(
+  ...Object.fromEntries(['insert', 'move', 'add', 'put', 'increment', 'edit', 'delete'].map(
     (name) => [name, async (/** @type {any} */ request) => { await edit(request); }],
   )),
   async transact({ edits }) {

@@ -508,11 +508,12 @@ void add_fuzz(CLI::App& program, Action& action) {
     }
     if (command->count("--events") == 0) a->events = kSyncEventsDefault;
     action = sync_action(
-        *command, {"--seed",        "--seeds",      "--runs",       "--time",    "--clients",
-                   "--events",      "--faults",     "--env",        "--claim",   "--jobs",
-                   "--shard",       "--resume",     "--keep-going", "--out",     "--shrink-time",
-                   "--shrink-runs", "--corpus",     "--known",      "--history", "--junit",
-                   "--html",        "--prometheus", "--json",       "--verbose", "--max-time"},
+        *command,
+        {"--seed",       "--seeds",  "--runs",        "--time",        "--clients", "--events",
+         "--faults",     "--env",    "--claim",       "--jobs",        "--shard",   "--resume",
+         "--keep-going", "--out",    "--shrink-time", "--shrink-runs", "--corpus",  "--known",
+         "--history",    "--junit",  "--html",        "--prometheus",  "--json",    "--verbose",
+         "--max-time",   "--strict", "--untested"},
         [a] { return run_fuzz(*a); });
   });
 }

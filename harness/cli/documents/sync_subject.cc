@@ -14,6 +14,7 @@
 #include "harness/cli/documents/engine_of.h"
 #include "harness/cli/documents/results.h"
 #include "harness/formats/json/json_codec.h"
+#include "harness/run/inconclusive.h"
 #include "harness/shrink/budget.h"
 #include "harness/support/text/hex_hash.h"
 #include "harness/sync/explain.h"
@@ -50,6 +51,26 @@ Report common_report(const documents::Run& run) {
     judgement.violation = violation_of(finding, run.history);
   }
   return report;
+}
+
+/// What the engine offers, with what `run` has tested of it.
+Coverage coverage_of(const documents::Run& run, const documents::Abilities& can,
+                     const documents::Faults& asked, const RunLimits& limits) {
+  Coverage coverage{.is_strict = limits.strict, .untested = limits.untested};
+  const bool is_decided = run.report.verdict != Verdict::kUnknown;
+  const auto offer = [&](const std::string& what, bool is_used) {
+    coverage.decided_by_option[what] = is_decided && is_used ? 1 : 0;
+  };
+  for (const documents::Shape shape : can.shapes)
+    offer("document " + name_of(shape), shape == run.plan.shape);
+  for (const std::string& edit : can.edits)
+    offer("edit " + edit, std::ranges::count(run.taken, edit, &documents::Step::edit) > 0);
+  for (const documents::Fault fault : can.faults) {
+    if (!asked.contains(fault)) coverage.left_out[name_of(fault)] = "--faults heavy has them all";
+  }
+  if (!can.overlaps) coverage.left_out["writes during a sync"] = "the engine takes none";
+  if (!can.deletes) coverage.left_out["deletes"] = "the engine takes none";
+  return coverage;
 }
 
 BrokenGuarantee describe_finding(const documents::Run& run, Guarantee id) {
@@ -126,20 +147,30 @@ class SyncSubject final : public Subject {
 
   Result<std::unique_ptr<Worker>> make_worker(const CampaignOptions& options) override;
   void shrink(const CampaignOptions& options, Workers& workers, CampaignResult& result) override;
+  void conclude(CampaignResult& result) override;
   [[nodiscard]] bool shrinks_after_failure() const override { return true; }
 
  private:
   class SyncWorker;
+  /// A run that ended in an error of the engine.
+  struct ErrorRun {
+    documents::Run run{};  // without its findings, so that shrinking keeps the error
+    std::string text{};
+    bool is_passed = false;  // the campaign went on
+    std::string folder{};
+  };
+
+  std::string keep_error(const CampaignOptions& options, const documents::Run& run, bool is_passed);
   Attempt<void> shrink_one(const CampaignOptions& options, documents::Engine& engine,
                            FoundViolation& found);
   Attempt<void> shrink_error(const CampaignOptions& options, documents::Engine& engine,
-                             CampaignResult& result);
+                             const ErrorRun& error, RunFailure& failure);
 
   const documents::PlanOptions plan_;
   std::unique_ptr<documents::Engine> first_;  // started to ask what it supports
   std::mutex mutex_{};
   std::map<std::uint64_t, documents::Run> failed_{};  // by seed; an engine may not repeat a run
-  std::map<std::uint64_t, std::string> folders_of_errors_{};  // of those that have only an error
+  std::map<std::uint64_t, ErrorRun> errors_{};        // by seed
 };
 
 class SyncSubject::SyncWorker final : public Worker {
@@ -154,6 +185,7 @@ class SyncSubject::SyncWorker final : public Worker {
   }
   bool select(std::uint64_t seed) override {
     last_.plan = draw_plan(subject_.plan_, engine_->abilities(), seed);
+    goes_on_ = options_.on_violation == OnViolation::kKeepGoing;
     return true;
   }
   Attempt<std::uint32_t> select(const CorpusEntry& entry) override {
@@ -161,6 +193,7 @@ class SyncSubject::SyncWorker final : public Worker {
     if (!plan) return plan.error();
     if (const auto fits = expect_runnable(*plan, engine_->abilities()); !fits) return fits.error();
     last_.plan = *plan;
+    goes_on_ = false;
     return tries_for(*engine_);
   }
 
@@ -171,22 +204,25 @@ class SyncSubject::SyncWorker final : public Worker {
     for (const Guarantee id : all_guarantees()) {
       if (result.report[id].claimed) result.named.insert(id);
     }
+    result.coverage =
+        coverage_of(last_, engine_->abilities(), subject_.plan_.faults, options_.limits);
     // After a finding, has_more reports the error.
     if (last_.error.empty() || !last_.report.findings.empty()) return result;
-    result.failure = {RunFailure::Kind::kBackend, last_.error};
-    if (last_.history.events.empty() || options_.out.empty() || options_.stopped()) return result;
-    const Attempt<SavedRun> saved =
-        save_document_run(options_.out, last_, again_command(options_, last_.plan.seed));
-    result.failure->text += saved ? "\nAgain: " + replay_command(saved->folder)
-                                  : "\nThe run was not saved: " + saved.error().text;
-    if (!saved || saved->folder.empty()) return result;
-    const std::lock_guard lock(subject_.mutex_);
-    subject_.failed_[last_.plan.seed] = last_;
-    subject_.folders_of_errors_[last_.plan.seed] = saved->folder;
+    const bool has_begun = !last_.error_kind.empty() || !last_.history.events.empty();
+    if (goes_on_ && has_begun && !options_.stopped()) {
+      cut_off_by(last_.error, result.report);
+    } else if (last_.history.events.empty() || options_.stopped()) {
+      result.failure = {RunFailure::Kind::kBackend, last_.error};
+    } else {
+      result.failure = {RunFailure::Kind::kBackend, subject_.keep_error(options_, last_, false)};
+    }
     return result;
   }
   Attempt<bool> has_more(Verdict /*verdict*/) override {
-    return last_.error.empty() ? Attempt<bool>(false) : Refusal::because(last_.error);
+    if (last_.error.empty()) return false;
+    if (!goes_on_ || options_.stopped()) return Refusal::because(last_.error);
+    subject_.keep_error(options_, last_, true);
+    return false;
   }
   std::optional<std::string> repeat(RunResult& second) override {
     const documents::History before = last_.history;
@@ -258,6 +294,7 @@ class SyncSubject::SyncWorker final : public Worker {
   const CampaignOptions& options_;
   std::unique_ptr<documents::Engine> engine_;
   documents::Run last_{};
+  bool goes_on_ = false;  // after an error
 };
 
 Result<std::unique_ptr<Worker>> SyncSubject::make_worker(const CampaignOptions& options) {
@@ -266,9 +303,45 @@ Result<std::unique_ptr<Worker>> SyncSubject::make_worker(const CampaignOptions& 
   return std::unique_ptr<Worker>(std::make_unique<SyncWorker>(*this, options, *std::move(engine)));
 }
 
+/// Saves `run`, and returns what to say of it. Of errors that are passed it keeps one of each kind.
+std::string SyncSubject::keep_error(const CampaignOptions& options, const documents::Run& run,
+                                    bool is_passed) {
+  const std::lock_guard lock(mutex_);
+  const auto is_alike = [&](const auto& one) {
+    return one.second.is_passed && one.second.run.error_kind == run.error_kind;
+  };
+  if (is_passed && std::ranges::any_of(errors_, is_alike)) return run.error;
+  ErrorRun& error = errors_[run.plan.seed] = {run, run.error, is_passed};
+  error.run.report.findings.clear();
+  if (options.out.empty()) return error.text;
+  const Attempt<SavedRun> saved =
+      save_document_run(options.out, run, again_command(options, run.plan.seed));
+  if (saved) error.folder = saved->folder;
+  return error.text += saved ? "\nAgain: " + replay_command(saved->folder)
+                             : "\nThe run was not saved: " + saved.error().text;
+}
+
+// The errors that a campaign went past end it as any other would have.
+void SyncSubject::conclude(CampaignResult& result) {
+  const std::lock_guard lock(mutex_);
+  for (const auto& [seed, error] : errors_) {
+    if (!error.is_passed) continue;
+    if (result.failure) {
+      result.failure->text += fmt::format("\n\nseed {}: {}", seed, error.text);
+      continue;
+    }
+    result.failure = {RunFailure::Kind::kBackend, error.text};
+    result.failed_seed = seed;
+    doubt(fmt::format("the engine failed at seed {}", seed), result.verdict);
+  }
+}
+
 void SyncSubject::shrink(const CampaignOptions& options, Workers& workers, CampaignResult& result) {
-  const bool has_error = result.failure && folders_of_errors_.contains(result.failed_seed);
-  if (!options.shrink || (result.found.empty() && !has_error)) return;
+  std::erase_if(errors_, [&](const auto& one) {
+    const bool is_told = one.second.is_passed || one.first == result.failed_seed;
+    return !result.failure || !is_told || one.second.folder.empty();
+  });
+  if (!options.shrink || (result.found.empty() && errors_.empty())) return;
   workers.clear();
   const auto engine = engine_of(plan_.engine, options.stop);
   const auto try_seed = [&](std::uint64_t seed, const auto& shrink_it) {
@@ -281,24 +354,25 @@ void SyncSubject::shrink(const CampaignOptions& options, Workers& workers, Campa
   };
   for (FoundViolation& found : result.found)
     try_seed(found.seed, [&] { return shrink_one(options, **engine, found); });
-  if (has_error)
-    try_seed(result.failed_seed, [&] { return shrink_error(options, **engine, result); });
+  for (const auto& one : errors_) {
+    try_seed(one.first,
+             [&] { return shrink_error(options, **engine, one.second, result.failure.value()); });
+  }
 }
 
 Attempt<void> SyncSubject::shrink_error(const CampaignOptions& options, documents::Engine& engine,
-                                        CampaignResult& result) {
-  const documents::Run& recorded = failed_[result.failed_seed];
-  const std::string& folder = folders_of_errors_[result.failed_seed];
+                                        const ErrorRun& error, RunFailure& failure) {
+  const documents::Run& recorded = error.run;
   const Attempt<ShrunkRun> small = shrink_run(options, engine, recorded);
   if (!small) return small.error();
   if (small->run.plan == recorded.plan) return {};
-  if (auto saved = save_shrunk_run(folder, recorded, small->run, small->replays); !saved)
+  if (auto saved = save_shrunk_run(error.folder, recorded, small->run, small->replays); !saved)
     return saved;
-  const std::string& error = small->run.error;
-  result.failure.value().text +=
-      fmt::format("\n\nThis shorter run ends in the same error:\n{}  {}\nAgain: {}",
-                  story(small->run.history, small->run.report), error.substr(0, error.find('\n')),
-                  replay_command(shrunk_folder_of(folder)));
+  const std::string& text = small->run.error;
+  failure.text +=
+      fmt::format("\n\nThis shorter run ends in the same error as seed {}:\n{}  {}\nAgain: {}",
+                  recorded.plan.seed, story(small->run.history, small->run.report),
+                  text.substr(0, text.find('\n')), replay_command(shrunk_folder_of(error.folder)));
   return {};
 }
 

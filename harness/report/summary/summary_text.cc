@@ -177,7 +177,11 @@ std::string timeout_text(Time time) {
 std::vector<Untested> not_tested(const CampaignSummary& summary) {
   std::vector<Untested> all;
   // Without a judged run nothing was tested, and the verdict says so.
-  if (summary.runs == summary.cut_off || summary.clients == 0) return all;
+  if (summary.runs == summary.cut_off) return all;
+  if (summary.clients == 0) {  // a sync engine has replicas
+    add_undecided(summary.coverage, all);
+    return all;
+  }
   add_untested_faults(summary, all);
   add_refused_values(summary.values, all);
   add_untested_workload(summary, all);
