@@ -166,7 +166,7 @@ causalcheck_add_mutant(documents_crash_loses_nothing FILE documents/judge.cc
   FROM "holder.has = holder.stored;"
   TO "/* nothing */")
 causalcheck_add_mutant(documents_partial_sync_is_whole FILE documents/judge.cc
-  FROM "if (!partly) one.has = other.has |= one.has;"
+  FROM "if (sync.is_complete()) one.has = other.has |= one.has;"
   TO "one.has = other.has |= one.has;")
 causalcheck_add_mutant(documents_transitivity_dropped FILE documents/judge.cc
   FROM "if (author.has[earlier]) origin.past |= origins_[earlier].past;"
