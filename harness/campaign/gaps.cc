@@ -125,7 +125,9 @@ void add_undecided(const Coverage& coverage, std::vector<Untested>& all) {
         why_undecided(coverage, method);
   }
   for (const auto& [choice, results] : coverage.decided_by_option) {
-    if (results == 0) undecided[choice] = "no run with this option had a result to check";
+    if (results > 0) continue;
+    undecided[choice] = coverage.decided.empty() ? "no run with a verdict had it"
+                                                 : "no run with this option had a result to check";
   }
   add_by_reason("never-called", uncalled, all);
   add_by_reason("never-decided", undecided, all);
