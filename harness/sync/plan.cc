@@ -20,6 +20,7 @@ namespace {
 constexpr std::uint32_t kIndexes = 840;  // wraps evenly around every short list
 constexpr std::size_t kStringKeys = 4;   // k0 to k3; the first containers get the keys after them
 constexpr std::size_t kTransactionEditsMax = 10;
+constexpr std::size_t kStreakMax = 6;
 constexpr std::size_t kRecentContainers = 8;
 
 /// A container of a nested document, and the replicas that have probably received it.
@@ -47,18 +48,19 @@ class StepSource {
     offline_ = below(2 * options.replicas);
     transactions_permille_ = std::min(900U, 450 * transaction_choices_.next(4));
     overlaps_permille_ = can.overlaps ? 200 * overlap_choices_.next(4) : 0;
-    deletes_ = can.deletes && !Choices(split_mix(~seed)).chance(200);
+    Choices left_out(split_mix(~seed));
+    deletes_ = !left_out.chance(200) && can.deletes;
+    astral_ = !left_out.chance(300);
     if (shape == Shape::kNested) plan_shared_containers();
     if (shape == Shape::kCustom) plan_custom_edits();
   }
 
-  /// The edits that precede the write `last` in its transaction. They have choices of their own, so
-  /// that an engine without transactions, which leaves them out, still gets a whole run.
+  /// The edits that precede the write `last`, mostly in its transaction. They have choices of their
+  /// own, so that an engine without transactions, which leaves them out, still gets a whole run.
   std::vector<Step> edits_before(const Step& last) {
     std::vector<Step> edits;
-    if (!is_write(last.act) || last.act == Act::kEdit || last.refused || last.during ||
-        !opening_.empty())
-      return edits;
+    if (!is_write(last.act) || last.refused || last.during || !opening_.empty()) return edits;
+    if (last.act == Act::kEdit) return streak_of(last.replica);
     std::swap(choices_, transaction_choices_);
     std::size_t count =
         choices_.chance(transactions_permille_) ? 1 + below(kTransactionEditsMax - 1) : 0;
@@ -192,19 +194,28 @@ class StepSource {
   }
 
   /// Leaves some edits out, so that one defect does not end every run. With a single editor nothing
-  /// is concurrent.
+  /// is concurrent. Edits that pick the first of everything meet in one place.
   void plan_custom_edits() {
     while (edits_.empty()) {
       for (const std::string& name : can_.edits) edits_.insert(edits_.end(), below(4), name);
     }
     has_one_editor_ = choices_.chance(333);
+    first_picks_permille_ = 300 * choices_.next(4);
   }
 
   Step custom_edit(std::size_t replica) {
     return {.act = Act::kEdit,
             .replica = has_one_editor_ ? 0 : replica,
-            .which = below(1'000'000),
+            .which = choices_.chance(first_picks_permille_) ? 0 : below(1'000'000),
             .edit = edits_[below(edits_.size())]};
+  }
+
+  /// Edits such as undo need several others just before them, at the same replica.
+  std::vector<Step> streak_of(std::size_t replica) {
+    std::vector<Step> edits;
+    for (std::size_t count = below(kStreakMax); count > 0 && spare_ > 0; --count, --spare_)
+      edits.push_back(custom_edit(replica));
+    return edits;
   }
 
   /// Opens the run with containers that all receive, so that they edit the same ones.
@@ -316,7 +327,7 @@ class StepSource {
     if (shape == Shape::kText) {
       step.length += std::min(spare_, below(4));
       spare_ -= step.length - 1;
-      step.astral = step.act == Act::kInsert && choices_.chance(400);
+      step.astral = step.act == Act::kInsert && choices_.chance(400) && astral_;
     }
     return step;
   }
@@ -337,8 +348,10 @@ class StepSource {
   std::uint32_t syncs_permille_ = 0;
   bool moves_ = false;
   bool deletes_ = true;
+  bool astral_ = true;
   std::vector<std::string> edits_{};  // of a custom document, each as often as its weight
   bool has_one_editor_ = false;
+  std::uint32_t first_picks_permille_ = 0;
   std::set<std::size_t> unsaved_{};  // replicas with own writes that they have not stored
   std::size_t offline_ = 0;          // nobody, half of the time
 };
