@@ -378,12 +378,14 @@ std::string obstacle_to(const Step& step, const Abilities& can) {
 }  // namespace
 
 Plan draw_plan(const PlanOptions& options, const Abilities& can, std::uint64_t seed) {
+  std::set<Shape> documents = can.shapes;
+  if (can.edits.empty()) documents.erase(Shape::kCustom);  // an engine may list every shape
   // Consecutive seeds take each document in turn. Every round starts at a random one, or the seeds
   // of a shard could all get the same.
-  const auto shapes = static_cast<std::uint32_t>(can.shapes.size());
+  const auto shapes = static_cast<std::uint32_t>(documents.size());
   const std::uint64_t start = Choices(~((seed - 1) / shapes)).next(shapes);
   const auto turn = static_cast<std::ptrdiff_t>((seed % shapes + start) % shapes);
-  Plan plan{options.engine, seed, *std::next(can.shapes.begin(), turn), options.replicas,
+  Plan plan{options.engine, seed, *std::next(documents.begin(), turn), options.replicas,
             options.claims};
   plan.environment = options.environment;
   StepSource source(options, can, plan.shape, seed);

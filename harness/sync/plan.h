@@ -69,7 +69,8 @@ struct PlanOptions {
   std::map<std::string, std::string> environment{};
 };
 
-/// The plan of `seed`. REQUIRES: two replicas or more; `can` has a shape, and the faults.
+/// The plan of `seed`. REQUIRES: two replicas or more; `can` has the faults, and a shape that is
+/// not a custom one without edits.
 [[nodiscard]] Plan draw_plan(const PlanOptions& options, const Abilities& can, std::uint64_t seed);
 
 /// Errors: the first thing in `plan` that such an engine cannot do.

@@ -31,6 +31,15 @@ TEST(DocumentRuns, ASavedPlanGivesTheSavedHistory) {
   }
 }
 
+TEST(DocumentRuns, AnEngineWithEveryShapeAndNoEditsGetsNoCustomDocument) {
+  const std::vector<Shape> shapes = every<Shape>();
+  const Abilities can{.shapes = {shapes.begin(), shapes.end()}};
+  std::set<Shape> drawn;
+  for (std::uint64_t seed = 1; seed <= 36; ++seed) drawn.insert(draw_plan({}, can, seed).shape);
+  EXPECT_EQ(drawn.size(), shapes.size() - 1);
+  EXPECT_FALSE(drawn.contains(Shape::kCustom));
+}
+
 TEST(DocumentRuns, TheLongestPlanOfATextCanBeSaved) {
   const auto engine = reference_engine({Shape::kText}, false);
   for (std::uint64_t seed = 1; seed <= 4; ++seed) {
