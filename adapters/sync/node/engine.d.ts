@@ -41,8 +41,6 @@ export interface Server {
 }
 
 export interface Replica {
-  /** Whatever the edits of a custom document need. */
-  [more: string]: unknown;
   read(): Soon<Iterable<unknown> | Record<string, unknown> | string | number | boolean | null>;
   /** `item` is a string, or in a nested document also a new map, `{ id: string }`. */
   insert?(item: any, at: number, path?: Path): unknown;
