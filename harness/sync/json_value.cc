@@ -83,8 +83,11 @@ View JsonValue::view(Shape shape) const {
   } else if (shape == Shape::kMap && parsed().is_array()) {
     for (const JsonValue& row : list(kKeysMax)) {
       const std::vector<JsonValue> pair = row.list(2);
-      if (pair.size() == 2) view.push_back({pair[0].text(), pair[1].text()});
-      if (pair.size() != 2) row.refuse("a key and its value");
+      if (pair.size() == 2) {
+        view.push_back({pair[0].text(), pair[1].text()});
+      } else {
+        row.refuse("a key and its value");
+      }
     }
   } else if (!parsed().is_object() || parsed().size() > kKeysMax) {
     refuse("an object of no more than " + grouped(kKeysMax) + " keys");
