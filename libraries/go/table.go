@@ -8,7 +8,7 @@
 //	}
 //
 // The program causalcheck draws the calls, checks their results and shrinks failures. This package only makes the calls.
-// See docs/reference/go-and-rust.md.
+// See docs/reference/go.md.
 package causalcheck
 
 import (

@@ -15,7 +15,7 @@
 //! ```
 //!
 //! The program `causalcheck` draws the calls, checks their results and shrinks failures. This crate only makes the calls.
-//! See docs/reference/go-and-rust.md.
+//! See docs/reference/rust.md.
 
 mod adapter;
 mod answer;
