@@ -14,7 +14,7 @@ TERMS = {
     "spec/terms.md": ("offset", "revision", "subscription", "final read"),
     "reference/model-checking.md": ("bounded model checking", "DPOR", "read and write set", "non-default random choice"),
     "guide/races.md": ("deterministic simulation",),
-    "reference/campaigns.md": ("checkpoint",),
+    "reference/shards.md": ("checkpoint",),
     "reference/failures.md": ("reproduces", "reproducible", "budget"),
     "reference/guarantees.md": ("linearizability", "causal consistency"),
     "results/power.md": ("PCT", "scheduling strategy", "which client runs next", "detection rate", "bug-free control",
