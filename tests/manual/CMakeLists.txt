@@ -19,7 +19,8 @@ endif()
 if(NOT CAUSALCHECK_SANITIZE)
   foreach(page IN ITEMS docs/reference/stores docs/reference/install docs/spec/json
                         docs/reference/unknown docs/reference/model-checking docs/reference/campaigns docs/reference/shards
-                        docs/reference/fuzz-failures docs/reference/sync-engines docs/results/examples
+                        docs/reference/failures docs/reference/log-reports
+                        docs/reference/sync-engines docs/results/examples
                         ${any_language} docs/guide/sync-engines)
     string(REGEX REPLACE "[-/]" "_" name ${page})
     set(wrapper "")
