@@ -177,6 +177,53 @@ const BUGS = {
     const merged = automerge.merge(c, automerge.merge(b, a));
     return {expected: automerge.load(automerge.save(merged)).k, got: merged.k};
   },
+  async '@legendapp/state'() {
+    const {ObservablePersistLocalStorageBase} = load('@legendapp/state/persist-plugins/local-storage');
+    const disk = new Map();
+    const plugin = new ObservablePersistLocalStorageBase({
+      getItem: (/** @type {string} */ key) => disk.get(key) ?? null,
+      setItem: disk.set.bind(disk),
+      removeItem: disk.delete.bind(disk),
+    });
+    /** @type {object[]} */
+    const server = [];
+    const rows = load('@legendapp/state').observable(load('@legendapp/state/sync-plugins/crud').syncedCrud({
+      list: () => sleep(200).then(() => [...server]),
+      async create(/** @type {object} */ row) {
+        server.push(row);
+        return row;
+      },
+      persist: {name: 'rows', retrySync: true, plugin},
+    }));
+    rows.get();  // starts the first list
+    await sleep(20);
+    rows.a.set({id: 'a'});
+    await sleep(800);
+    return {expected: {client: {id: 'a'}, server: [{id: 'a'}]}, got: {client: rows.a.get(), server}};
+  },
+  async '@signaldb/sync'() {
+    // Its CommonJS build does not start.
+    const {SyncManager} = await import(`${process.env.PACKAGES}/node_modules/@signaldb/sync/dist/index.mjs`);
+    const {Collection} = await import(`${process.env.PACKAGES}/node_modules/@signaldb/core/dist/index.mjs`);
+    let server = [{id: 'a', value: 0}];
+    const manager = new SyncManager({
+      pull: async () => ({items: structuredClone(server)}),
+      async push(/** @type {unknown} */ _, /** @type {{changes: {modified: typeof server}}} */ {changes}) {
+        if (changes.modified.length > 0) server = changes.modified;
+      },
+    });
+    const rows = new Collection();
+    manager.addCollection(rows, {name: 'rows'});
+    await manager.sync('rows');
+    withClock((move) => {
+      rows.updateOne({id: 'a'}, {$set: {value: 1}});
+      move(-5000);
+      rows.updateOne({id: 'a'}, {$set: {value: 2}});
+    });
+    await manager.sync('rows');
+    await sleep(300);
+    return {expected: 2, got: server[0].value};
+  },
 };
 
 async function main() {
