@@ -53,7 +53,7 @@ causalcheck_add_library(
 
     campaign/artifacts.cc campaign/artifacts.h
     campaign/backend_subject.cc
-    campaign/backend_worker.h campaign/backend_worker_causes.cc
+    campaign/backend_worker.h campaign/backend_worker_causes.cc campaign/backend_worker_draws.cc
     campaign/campaign.cc campaign/campaign.h
     campaign/campaign_job.cc campaign/campaign_job.h
     campaign/campaign_options.cc
@@ -65,7 +65,6 @@ causalcheck_add_library(
     campaign/campaign_verdict.cc
     campaign/corpus.cc campaign/corpus.h
     campaign/evidence.cc campaign/evidence.h
-    campaign/evidence_planner.cc campaign/evidence_planner.h
     campaign/gaps.cc campaign/gaps.h
     campaign/unknown_reason.h
     campaign/intermission.h
@@ -81,11 +80,17 @@ causalcheck_add_library(
     campaign/run_facts.cc campaign/run_facts.h
     campaign/same_backend.cc campaign/same_backend.h
     campaign/saved_run.cc campaign/saved_run.h
-    campaign/table_pace.cc campaign/table_pace.h
     campaign/subject.h
     campaign/known/known_failures.cc campaign/known/known_failures.h
     campaign/levels/level_ladder.cc campaign/levels/level_ladder.h
     campaign/levels/completed_chains.cc campaign/levels/completed_chains.h
+    campaign/planner/default_budget.h
+    campaign/planner/job_pace.cc campaign/planner/job_pace.h
+    campaign/planner/kind_shares.cc campaign/planner/kind_shares.h
+    campaign/planner/run_planner.cc campaign/planner/run_planner.h
+    campaign/planner/script_fit.cc campaign/planner/script_fit.h
+    campaign/planner/wanted_targets.cc campaign/planner/wanted_targets.h
+    campaign/planner/work_clock.cc campaign/planner/work_clock.h
     campaign/replay/afresh.cc campaign/replay/afresh.h
     campaign/replay/debugging.h
     campaign/replay/from_files.h
@@ -208,6 +213,7 @@ causalcheck_add_library(
     report/regression/test_source.cc report/regression/test_source.h
     report/summary/broken_text.cc report/summary/broken_text.h
     report/summary/coverage_text.cc report/summary/coverage_text.h
+    report/summary/kind_text.cc report/summary/kind_text.h
     report/summary/option_spelling.cc report/summary/option_spelling.h
     report/summary/step_text.cc report/summary/step_text.h
     report/summary/summary_text.cc report/summary/summary_text.h
@@ -303,6 +309,7 @@ causalcheck_add_library(
     shrink/shrinker.cc shrink/shrinker.h
     shrink/causes/known_causes.cc shrink/causes/known_causes.h
     shrink/causes/cause_pass.cc shrink/causes/cause_pass.h
+    shrink/causes/repeated_failures.cc shrink/causes/repeated_failures.h
     shrink/causes/needed_faults.cc shrink/causes/needed_faults.h
     shrink/replay/classes.h
     shrink/replay/delays.cc shrink/replay/delays.h
@@ -437,7 +444,6 @@ causalcheck_add_library(
     workload/plan/choices.cc workload/plan/choices.h
     workload/plan/fault_kind.cc workload/plan/fault_kind.h
     workload/plan/guide.h
-    workload/plan/aim.cc workload/plan/aim.h
     workload/plan/long_fault.cc workload/plan/long_fault.h
     workload/plan/method_knobs.h
     workload/plan/plan.cc workload/plan/plan.h
@@ -446,6 +452,7 @@ causalcheck_add_library(
     workload/plan/program.cc workload/plan/program.h
     workload/plan/script_file.cc workload/plan/script_file.h
     workload/plan/script_rules.cc workload/plan/script_rules.h
+    workload/plan/seed_turns.h
     workload/plan/shape_draws.h
     workload/plan/split_mix.h
     workload/plan/variety.cc workload/plan/variety.h
@@ -477,6 +484,7 @@ causalcheck_add_library(
     workload/table/gap_table.cc workload/table/gap_table.h
     workload/table/handle_draws.cc workload/table/handle_draws.h
     workload/table/host_shares.h
+    workload/table/kind_table.cc workload/table/kind_table.h
     workload/table/leftovers.cc workload/table/leftovers.h
     workload/table/maelstrom_draws.cc workload/table/maelstrom_draws.h
     workload/table/method_draws.cc workload/table/method_draws.h
@@ -495,12 +503,12 @@ causalcheck_add_library(
     workload/table/point_draws.cc workload/table/point_draws.h
     workload/table/pools.cc workload/table/pools.h
     workload/table/revisions.cc workload/table/revisions.h
-    workload/table/run_kinds.cc workload/table/run_kinds.h
     workload/table/scale_draws.cc workload/table/scale_draws.h
     workload/table/small_draws.cc workload/table/small_draws.h
     workload/table/store_access.cc workload/table/store_access.h
     workload/table/queue_drain.cc workload/table/queue_drain.h
     workload/table/store_guard.cc workload/table/store_guard.h
+    workload/table/targets.cc workload/table/targets.h
     workload/table/tour_draws.cc workload/table/tour_draws.h
     workload/table/watch_draws.cc workload/table/watch_draws.h
   DEPS

@@ -36,7 +36,7 @@ endif()
 # One folder here for each room of the product, and one program a folder. What several share stands here:
 _causalcheck_name_files(history_of.h plain_runtime.h program.h scratch_folder.h scripted_store.h
                         started_program.h tcp_log.h tcp_peer.h threaded_log.h toy_backend.h toy_registers.h
-                        untimed_shrink.h)
+                        typical_stores.h untimed_shrink.h)
 add_subdirectory(reference)
 add_subdirectory(checker)
 add_subdirectory(keys)

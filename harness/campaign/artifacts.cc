@@ -74,6 +74,7 @@ std::string fuzz_command(const PlanOptions& plan, const SettingsOverride& settin
   if (!varies.keys) command += fmt::format(" --topics {}", plan.topics);
   command += fmt::format(" --pipeline {}", plan.pipeline);
   if (plan.variety) command += " --vary " + variety_list(varies);
+  if (!plan.kind.empty()) command += " --kind " + shell_word(plan.kind);
   if (plan.strategy) command += fmt::format(" --strategy {}", to_string(*plan.strategy));
   return command + judging_flags(plan, settings, grounding);
 }

@@ -187,6 +187,12 @@ std::unique_ptr<Worker> BackendSubject::worker_on(const CampaignOptions& options
   return std::make_unique<BackendWorker>(options, guided_, std::move(backend), causes_);
 }
 
+void BackendSubject::conclude(CampaignResult& result) {
+  if (causes_ == nullptr) return;
+  for (const auto& [what, runs] : causes_->repeated().drawn_less())
+    result.summary.drawn_less[what] += runs;
+}
+
 void BackendSubject::shrink(const CampaignOptions& options, Workers& workers,
                             CampaignResult& result) {
   if (guided_) return;  // a search meets the smallest program first

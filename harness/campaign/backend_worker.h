@@ -9,12 +9,11 @@
 #include "checker/model/table_offer.h"
 #include "harness/campaign/evidence.h"
 #include "harness/campaign/levels/level_ladder.h"
-#include "harness/campaign/machine_load.h"
 #include "harness/campaign/offered.h"
+#include "harness/campaign/planner/script_fit.h"
 #include "harness/campaign/replay/recorded.h"
 #include "harness/campaign/replay/saved_options.h"
 #include "harness/campaign/subject.h"
-#include "harness/campaign/table_pace.h"
 #include "harness/run/inconclusive.h"
 #include "harness/run/run_again.h"
 #include "harness/shrink/causes/cause_pass.h"
@@ -61,14 +60,18 @@ class BackendWorker final : public Worker {
                              offer_of(powers.api).takes_stretches;
     if (powers.folder != nullptr && powers.folder->disk_faults() != nullptr &&
         powers.simulation == nullptr && has_scripts) {
-      using enum FolderPlanner::Rounds;
+      using enum FolderPlanner::Budget;
       folder_planner_.emplace(
           *powers.folder->disk_faults(), deletes_of(powers.declared) != Deletes::kNone,
-          !options.runs       ? kShareOfTime
-          : options.runs == 1 ? kAll
-                              : kOne,
+          !options.runs       ? kTime
+          : options.runs == 1 ? kOneSeed
+                              : kCount,
+          FolderPlanner::Pace{[this] { return pace_.now(); },
+                              [this] { return pace_.is_seed_over(); }},
           FolderPlanner::Table{powers.api, planner_ ? &*planner_ : nullptr, causes_.get()});
     }
+    if (!planner_ && (folder_planner_ || !options.plan.kind.empty()))
+      deck_.emplace(options.plan, StoreTraits{.is_in_folder = folder_planner_.has_value()});
   }
 
   [[nodiscard]] Backend* backend() const override { return backend_.get(); }
@@ -77,9 +80,11 @@ class BackendWorker final : public Worker {
     return dynamic_cast<OwnsCluster*>(backend_.get()) == nullptr ? nullptr : std::move(backend_);
   }
   [[nodiscard]] BackendDeclaration declared() const override { return session_->runner.declared(); }
-  [[nodiscard]] AimSupport aim_support() const override {
-    return planner_ ? AimSupport::kScripts : AimSupport::kCascades;
+  [[nodiscard]] PlannedWorker planned() override {
+    return {planner_ ? TargetSupport::kScripts : TargetSupport::kCascades,
+            deck_ ? &*deck_ : nullptr, planner_ || deck_ || causes_ != nullptr ? &pace_ : nullptr};
   }
+  [[nodiscard]] std::string kind() const override { return deck_ ? kind_ : std::string(); }
   [[nodiscard]] bool abandoned() const override {
     return has_stuck_call_ || (session_ != nullptr && session_->runner.abandoned());
   }
@@ -95,15 +100,13 @@ class BackendWorker final : public Worker {
   void attach(const std::string& name, WatchList& watches) override {
     name_ = name;
     watches_ = &watches;
-    attached_ = std::chrono::steady_clock::now();
     RunnerOptions how = judged_as(options_, name);
     if (folder_planner_) {
       if (options_.max_time) folder_planner_->require_images(kImagesOfAFolderMin);
-      how.skips_call = [this](std::size_t place) {
-        return folder_planner_->skips_call(place, is_over());
-      };
+      how.skips_call = [this](std::size_t place) { return folder_planner_->skips_call(place); };
     }
     if (planner_) how.is_late = [this] { return planner_->is_trial_late(); };
+    how.has_run_for = [this](Time time) { return is_cut_short_ = pace_.now() - run_began_ > time; };
     session_ = std::make_unique<Watched>(*backend_, how, watches);
   }
   void detach() override {
@@ -114,32 +117,7 @@ class BackendWorker final : public Worker {
   }
 
   bool select(std::uint64_t seed) override {
-    if (!guided_) {
-      pace_.end_seed();
-      // A shard may have no other seeds, and has to run all of its own.
-      if (folder_planner_ && options_.shards == 1 &&
-          folder_planner_->skips_seed(options_.plan, seed, options_.time.value_or(Time::max())))
-        return false;
-      plan_ = draw_plan(options_.plan, seed);
-      takes_points_ = false;
-      may_hold_later_ = is_small_program(seed);
-      if (folder_planner_ && folder_planner_->complete(options_.plan, plan_)) {
-        takes_points_ = !folder_planner_->records();
-        return !is_postponed();
-      }
-      if (planner_) {
-        const KindOfRun kind = planner_->kind_of(options_.plan, plan_);
-        if (!pace_.admits(kind, std::chrono::steady_clock::now() - attached_)) return false;
-        std::string seen = planner_->complete(options_.plan, kind, plan_);
-        if (!seen.empty()) seen_in_survey_ = std::move(seen);
-        if (!seen_in_survey_.empty()) return true;
-        if (!is_at_scale(kind) && is_postponed()) return false;
-        pace_.fit(std::chrono::steady_clock::now() - attached_, plan_);
-        takes_points_ = !is_at_scale(kind);
-      }
-      if (causes_ != nullptr && is_of_api(plan_.script)) causes_->avoid(plan_);
-      return true;
-    }
+    if (!guided_) return draw(seed);
     runs_.reset();
     runs_ = guided_(seed);
     if (runs_ != nullptr) plan_ = runs_->plan();
@@ -160,6 +138,7 @@ class BackendWorker final : public Worker {
   RunResult run() override {
     if (abandoned())
       return {.failure = RunFailure{RunFailure::Kind::kOverdue, "a call never returned"}};
+    if (!refusal_.empty()) return {.failure = RunFailure{RunFailure::Kind::kMisuse, refusal_}};
     const auto run_plan = [&] {
       return runs_ == nullptr ? run_again(runner(), plan_, recorded_.calls())
                               : runner().run(runs_->plan(), runs_->guide());
@@ -167,7 +146,8 @@ class BackendWorker final : public Worker {
     const auto run_once = [&] {
       if (folder_planner_) folder_planner_->begin_run(plan_);
       RunResult made = watched(run_plan);
-      if (folder_planner_) folder_planner_->end_run(plan_);
+      if (folder_planner_ && folder_planner_->end_run(plan_)) is_shortened_ = true;
+      if (is_cut_short_) is_shortened_ = true;
       return made;
     };
     const bool takes_points = std::exchange(takes_points_, false);
@@ -187,8 +167,10 @@ class BackendWorker final : public Worker {
     calls_before_ = 0;
     thrown_at_.clear();
     if (causes_ != nullptr && !result.failure && runs_ == nullptr) {
+      const Plan drawn = plan_;
       name_cause(result);
       if (!options_.known_file.empty()) name_faults(result);
+      if (planner_ && !recorded_.entry) note_failure(drawn, result.report);
     }
     return result;
   }
@@ -197,7 +179,7 @@ class BackendWorker final : public Worker {
     if (folder_planner_ && verdict != Verdict::kBreaks) {
       return folder_planner_->go_on(plan_, runner().bare_history(), [this] {
         const bool is_owed = options_.max_time && folder_planner_->owes_images();
-        return is_owed ? is_past(options_.max_time) : is_over();
+        return is_owed ? pace_.is_past_cap() : pace_.is_over();
       });
     }
     holds_later_ = std::exchange(may_hold_later_, false) && verdict == Verdict::kHolds &&
@@ -211,10 +193,15 @@ class BackendWorker final : public Worker {
     if (offered_) summary.coverage.merge(*offered_);
     offered_.reset();
     if (planner_) planner_->add_news(summary.coverage);
+    if (deck_ && !std::exchange(has_listed_kinds_, true)) {
+      for (const KindDeck::Card& card : deck_->cards())
+        summary.kinds.try_emplace(std::string(to_string(card.kind)));
+    }
+    if (std::exchange(is_shortened_, false) && deck_) ++summary.kinds[kind_].shortened;
   }
   void count_between_runs(CampaignSummary& summary) override {
     if (folder_planner_) folder_planner_->add_news(summary.faults, summary.coverage);
-    if (holds_later_) ++summary.aimed_runs[Aim{Aim::Goal::kSmallProgram}.name()];
+    if (holds_later_) ++summary.aimed_runs[Target{KindOfRun::kSmallProgram}.name()];
   }
   std::optional<std::string> repeat(RunResult& second) override {
     return difference(runs_ == nullptr ? plan_ : runner().explicit_plan(plan_), second);
@@ -239,35 +226,30 @@ class BackendWorker final : public Worker {
     Watch watch;
   };
 
-  [[nodiscard]] bool is_past(std::optional<std::chrono::nanoseconds> limit) const {
-    return options_.stopped() || (limit && std::chrono::steady_clock::now() - attached_ > *limit);
-  }
-  [[nodiscard]] bool is_over() const {
-    if (!options_.time) return options_.stopped();
-    return is_past(*options_.time + allowance_.after(std::chrono::steady_clock::now() - attached_));
-  }
   /// Tells when a search for a cause that begins now has had its share of the campaign's time.
   /// Known failures need the whole search, since half a cause matches no line.
   [[nodiscard]] std::function<bool()> deadline_of_cause() const {
     static constexpr int kShares = 5;
-    return [this, began = std::chrono::steady_clock::now()] {
+    return [this, began = pace_.now()] {
       return options_.time && options_.known_file.empty() &&
-             std::chrono::steady_clock::now() - began > *options_.time / kShares;
+             pace_.now() - began > *options_.time / kShares;
     };
   }
-  bool is_postponed() {
-    return pace_.postpones(std::chrono::steady_clock::now() - attached_, plan_);
-  }
+  /// False if the seed is left out.
+  bool draw(std::uint64_t seed);
+  void choose_kind();
+  bool fit_to_time();
+  void note_failure(const Plan& drawn, const Report& report);
   Runner& runner() { return session_->runner; }
   template <class Run>
   RunResult watched(const Run& make_run) {
-    const auto began = std::chrono::steady_clock::now();
+    is_cut_short_ = false;
+    if (planner_) run_began_ = pace_.now();
     session_->watch.arm();
     RunResult result = make_run();
     session_->watch.disarm();
     buggify_names_.insert(result.buggify_names.begin(), result.buggify_names.end());
-    if (planner_ && !result.failure)
-      pace_.note(runner().bare_history(), std::chrono::steady_clock::now() - began);
+    if (planner_ && !result.failure) fit_.note(runner().bare_history(), pace_.now() - run_began_);
     return result;
   }
   /// Whether that has changed the plan.
@@ -325,13 +307,19 @@ class BackendWorker final : public Worker {
   bool takes_points_ = false;              // the next run is the first of a drawn script
   bool may_hold_later_ = false;            // the last run was the first of a small program
   bool holds_later_ = false;               // the next one is its second
-  TablePace pace_{options_};
-  LoadAllowance allowance_{options_};
+  JobPace pace_{options_};
+  ScriptFit fit_{};
+  std::optional<KindDeck> deck_{};  // of a table only after its trial calls
+  std::string kind_{};              // of the selected seed
+  std::string refusal_{};           // why the store cannot have the kind that was asked for
+  Time run_began_{};
+  bool is_cut_short_ = false;          // the last run or trial, by `has_run_for`
+  mutable bool is_shortened_ = false;  // the last run, until it is counted
+  mutable bool has_listed_kinds_ = false;
   std::optional<FolderPlanner> folder_planner_{};
   LevelLadder ladder_{*backend_};
   std::string name_{};
   WatchList* watches_ = nullptr;
-  std::chrono::steady_clock::time_point attached_{};
   std::unique_ptr<Watched> session_{};
   Plan plan_{};
   Recorded recorded_{};  // of a corpus entry

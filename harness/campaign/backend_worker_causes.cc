@@ -32,6 +32,11 @@ bool is_race(const Report& report) {
 
 }  // namespace
 
+void BackendWorker::note_failure(const Plan& drawn, const Report& report) {
+  const Violation* const broken = first_broken(report);
+  causes_->repeated().note(drawn, broken == nullptr ? std::string() : fingerprint(*broken));
+}
+
 // Gives a wrong result its cause, unless its whole kind is accepted.
 void BackendWorker::name_cause(RunResult& result) {
   if (!has_new_wrong_result(result.report, options_.known)) return;
@@ -153,7 +158,8 @@ void BackendWorker::learn_cause(Verdict verdict) {
   const bool is_known_crash = verdict != Verdict::kBreaks && has_crashed();
   const bool goes_on =
       verdict != Verdict::kHolds && options_.on_violation == OnViolation::kKeepGoing;
-  if ((!is_known_crash && !goes_on) || is_over() || is_on_network(runner().bare_history())) return;
+  if ((!is_known_crash && !goes_on) || pace_.is_over() || is_on_network(runner().bare_history()))
+    return;
   auto* const program = dynamic_cast<SpeaksExec*>(backend_.get());
   const auto is_late = deadline_of_cause();
   if (verdict == Verdict::kBreaks || is_known_crash) {
@@ -162,7 +168,7 @@ void BackendWorker::learn_cause(Verdict verdict) {
     if (hangs) program->expect(kHang);
     // A crash must not turn into another bug, which runs would then avoid without a report.
     causes_->learn(plan_, plan_.script, [&, was_crash = has_crashed()](const Plan& plan) {
-      return !is_over() && !is_late() && trial(plan).report.verdict == Verdict::kBreaks &&
+      return !pace_.is_over() && !is_late() && trial(plan).report.verdict == Verdict::kBreaks &&
              has_crashed() == was_crash;
     });
     if (hangs) program->expect(kNoFailure);
@@ -171,8 +177,9 @@ void BackendWorker::learn_cause(Verdict verdict) {
   const ApiCall* const failed = model::first_unexplained(runner().bare_history());
   if (program == nullptr || failed == nullptr || !model::is_fatal(*failed)) return;
   program->expect(model::has_hung(*failed) ? kHang : kError);
-  causes_->learn(plan_, plan_.script,
-                 [this](const Plan& plan) { return !is_over() && !trial(plan).errors.empty(); });
+  causes_->learn(plan_, plan_.script, [this](const Plan& plan) {
+    return !pace_.is_over() && !trial(plan).errors.empty();
+  });
   program->expect(kNoFailure);
 }
 

@@ -14,9 +14,8 @@
 
 #include "harness/campaign/artifacts.h"
 #include "harness/campaign/campaign_job.h"
-#include "harness/campaign/evidence_planner.h"
 #include "harness/campaign/intermission.h"
-#include "harness/campaign/machine_load.h"
+#include "harness/campaign/planner/run_planner.h"
 #include "harness/campaign/remote_deadline.h"
 #include "harness/campaign/subject.h"
 #include "harness/report/summary/step_text.h"
@@ -47,6 +46,7 @@ class Campaign {
   void run_jobs(WatchList& watches);
   void work(std::uint32_t number, WatchList& watches);
   std::optional<std::uint64_t> take_seed(std::uint32_t number);
+  void end_seed(std::uint32_t number, bool has_run);
   [[nodiscard]] bool has_no_run() const;
   bool run_seed(Job& job, Worker& worker, std::uint64_t index);
   std::optional<Verdict> run_one(Job& job, Worker& worker, std::uint64_t index);
@@ -70,14 +70,6 @@ class Campaign {
     return options_.stop != nullptr && options_.stop->load(std::memory_order_relaxed);
   }
   [[nodiscard]] Clock::duration elapsed() const { return Clock::now() - began_; }
-  [[nodiscard]] Clock::duration budget() const {
-    return options_.time.value_or(Clock::duration()) + allowance_.after(elapsed());
-  }
-  // The trial calls on a slow table may take at most half of the time from its runs.
-  [[nodiscard]] bool late() const {
-    return options_.time &&
-           elapsed() >= std::max(budget(), trials_end_.load() + *options_.time / 2);
-  }
   // No index from `index` on is to begin any more.
   void lower_limit(std::uint64_t index) {
     has_ended_ = true;
@@ -94,10 +86,10 @@ class Campaign {
   std::atomic<std::uint64_t> next_{0};
   std::atomic<std::uint64_t> limit_{0};
   std::atomic<bool> has_ended_{false};  // before its budget was used up
-  std::atomic<std::uint64_t> aimed_runs_{0};
-  std::atomic<Clock::duration> trials_end_{};  // since `began_`
-  EvidencePlanner evidence_{options_};
-  LoadAllowance allowance_{options_};
+  std::atomic<std::uint64_t> targeted_runs_{0};
+  std::atomic<std::uint64_t> seeds_left_out_{0};
+  WorkClock clock_{options_};
+  RunPlanner planner_{options_, clock_, guided_};
   std::atomic<bool> interrupted_{false};
   std::atomic<std::uint32_t> finished_{0};    // jobs that make no more runs
   std::atomic<bool> has_error_{false};        // one job keeps one
@@ -162,6 +154,8 @@ void Campaign::go_on_from(const CampaignResult& earlier) {
   unknown_runs_ = unknown_folders_.size();
   has_error_ = !earlier.errors.empty();
   began_ -= earlier.elapsed;
+  clock_.go_on_from(earlier.elapsed);
+  planner_.go_on_from(earlier.time_by_kind);
   next_ = earlier.seeds_done;
   subject_->restore(earlier);
   if (!earlier.found.empty() && options_.on_violation == OnViolation::kStop) lower_limit(next_);
@@ -249,7 +243,7 @@ void Campaign::report_progress() const {
   }
   progress.elapsed = Clock::now() - began_;
   progress.stage = subject_->stage();
-  const std::uint64_t seeds = progress.runs - std::min(progress.runs, aimed_runs_.load());
+  const std::uint64_t seeds = progress.runs - std::min(progress.runs, targeted_runs_.load());
   if (options_.runs && seeds > 0 && !guided_) {
     const std::uint64_t to_run = count_ - std::min(count_, seeds);
     progress.left = std::chrono::nanoseconds(
@@ -258,7 +252,7 @@ void Campaign::report_progress() const {
   }
   if (options_.time) {
     const std::chrono::nanoseconds left =
-        std::max(std::chrono::nanoseconds{}, budget() - progress.elapsed);
+        std::max(std::chrono::nanoseconds{}, *options_.time - clock_.work());
     progress.left = std::min(left, progress.left.value_or(left));
   }
   // Runs go on after the budget for as long as something is untested.
@@ -280,48 +274,57 @@ void Campaign::work(std::uint32_t number, WatchList& watches) {
   while (true) {
     if (options_.so_far) intermission_.attend();
     const std::optional<std::uint64_t> index = take_seed(number);
-    if (!index || !run_seed(job, worker, *index)) break;
+    if (!index) break;
+    const std::uint64_t runs_before = job.summary.runs;
+    const bool goes_on = run_seed(job, worker, *index);
+    end_seed(number, job.summary.runs > runs_before);
+    if (!goes_on) break;
   }
   if (++finished_ == options_.jobs) keep_last_run(job, worker);
 }
 
-// Gives a job its next seed, and returns the index. None if the job is done. An aimed seed has no
+// Gives a job its next seed, and returns the index. None if the job is done. A targeted seed has no
 // index of its own, and gets that of the next ordinary one.
 std::optional<std::uint64_t> Campaign::take_seed(std::uint32_t number) {
-  using enum EvidencePlanner::Phase;
+  using enum RunPlanner::Step::Action;
   Job& job = *jobs_[number];
   if (has_ended_) return std::nullopt;
-  const bool has_seeds = next_.load() < limit_.load();
-  const bool is_late = late() && next_.load() + aimed_runs_.load() > 0;
-  const bool is_out_of_time = is_late && !(options_.max_time && elapsed() < *options_.max_time);
-  EvidencePlanner::Step step;
-  if (!guided_ && !is_out_of_time) {
-    const bool is_early = !options_.time || elapsed() < *options_.time / 4;
-    const auto phase = !has_seeds ? kAfterSeeds
-                       : is_late  ? kOvertime
-                       : is_early ? kEarly
-                                  : kUnderWay;
-    step = evidence_.next(number, workers_[number]->aim_support(), phase, job.summary);
-  }
-  const bool wants_seed = has_seeds && (!is_late || next_.load() == 0 || step.needs_more_seeds);
-  if (!step.aimed_seed && !wants_seed) {
+  const PlannedWorker worker = workers_[number]->planned();
+  const RunPlanner::Step step =
+      planner_.next(number, worker, next_.load() < limit_.load(), job.summary);
+  if (step.action == kEnd || step.action == kOutOfTime) {
     job.summary.ran_out_of_time =
-        is_out_of_time && options_.plans_evidence && !guided_ && options_.runs != 1;
+        step.action == kOutOfTime && options_.plans_evidence && !guided_ && options_.runs != 1;
     return std::nullopt;
   }
   if (stopped()) {
     interrupted_ = true;
     return std::nullopt;
   }
-  if (step.aimed_seed) {
-    ++aimed_runs_;
-    job.seed = *step.aimed_seed;
+  if (step.action == kTargetedRun) {
+    ++targeted_runs_;
+    job.seed = step.targeted_seed;
     return std::min(next_.load(), count_);
   }
-  const std::uint64_t index = next_.fetch_add(1);
-  if (index >= limit_.load()) return take_seed(number);  // another job took the last one
-  job.seed = seed_of(index);
-  return index;
+  for (std::uint64_t index = next_++; index < limit_.load(); index = next_++) {
+    job.seed = seed_of(index);
+    if (!step.kind || step.deck->kind_of(job.seed) == step.kind) return index;
+    ++seeds_left_out_;
+  }
+  end_seed(number, false);
+  return take_seed(number);  // another job took the last one
+}
+
+void Campaign::end_seed(std::uint32_t number, bool has_run) {
+  Worker& worker = *workers_[number];
+  const PlannedWorker planned = worker.planned();
+  planner_.end_step(number, planned, has_run);
+  const std::string kind = worker.kind();
+  if (planned.pace == nullptr || kind.empty()) return;
+  std::map<std::string, Time>& times = jobs_[number]->time_by_kind;
+  if (has_run) times[kind] += planned.pace->spent_on_seed();
+  if (const Time trials = planned.pace->trials_of_seed(); trials > Time())
+    times[kTrialCalls] += trials;
 }
 
 bool Campaign::has_no_run() const {
@@ -333,7 +336,6 @@ bool Campaign::run_seed(Job& job, Worker& worker, std::uint64_t index) {
   if (options_.before_run) options_.before_run(job.seed);
   if (const RemoteDeadline end(worker, options_, began_, has_no_run()); !worker.select(job.seed))
     return true;
-  if (job.summary.runs == 0 && aim_of(job.seed)) trials_end_ = elapsed();
   while (true) {
     const std::optional<Verdict> verdict = run_one(job, worker, index);
     for (std::string& problem : worker.take_problems()) note_problem(job, std::move(problem));
@@ -344,7 +346,7 @@ bool Campaign::run_seed(Job& job, Worker& worker, std::uint64_t index) {
       fail(index, job.seed, {RunFailure::Kind::kMisuse, more.error().text});
       return false;
     }
-    if (!*more || (guided_ && late()) || index >= limit_.load()) return true;
+    if (!*more || (guided_ && planner_.is_late()) || index >= limit_.load()) return true;
     if (stopped()) {
       interrupted_ = true;
       return true;
@@ -393,7 +395,8 @@ std::optional<Verdict> Campaign::run_one(Job& job, Worker& worker, std::uint64_t
     if (result.has_hung && !options_.time && options_.on_violation == OnViolation::kStop)
       lower_limit(index);
   }
-  const std::uint64_t number = guided_ || aim_of(job.seed) ? job.summary.runs - 1 : index;
+  const std::uint64_t number =
+      guided_ || target_of(job.seed) || seeds_left_out_ > 0 ? job.summary.runs - 1 : index;
   const bool compares =
       number % kCompareOneIn == 0 && worker.declared().execution == Execution::kDeterministic;
   // A run that breaks is saved before any other replaces its history; saving it repeats it.
@@ -433,6 +436,11 @@ void Campaign::count(Job& job, const Worker& worker, RunResult& result) {
     result.calls = {};
   }
   job.summary.add(result);
+  if (const std::string kind = worker.kind(); !kind.empty()) {
+    KindTally& tally = job.summary.kinds[kind];
+    ++tally.runs;
+    tally.calls += result.events;
+  }
   worker.count(job.summary);
   const auto add = [](std::atomic<std::uint64_t>& counter, std::uint64_t by) {
     counter.store(counter.load(std::memory_order_relaxed) + by, std::memory_order_relaxed);
@@ -469,8 +477,9 @@ void Campaign::save(Job& job, Worker& worker, std::uint64_t index, const Report&
   intermission_.call();
   found.seed = seed;
   found.plan_events = options_.plan.events;
+  const std::uint64_t seeds = index + (job.seed == seed_of(index) ? 1 : 0);
   found.run =
-      guided_ ? job.summary.runs : index + (job.seed == seed_of(index) ? 1 : 0) + aimed_runs_;
+      guided_ ? job.summary.runs : seeds - std::min(seeds, seeds_left_out_.load()) + targeted_runs_;
   found.after = Clock::now() - began_;
   found.command = again_command(options_, seed);
   Attempt<SavedRun> saved = worker.save(report, found);
@@ -544,6 +553,7 @@ CampaignResult Campaign::collect() {
       result.known[i].merge(job->known[i]);
     }
     result.summary.merge(job->summary);
+    for (const auto& [kind, time] : job->time_by_kind) result.time_by_kind[kind] += time;
     for (const auto& [kind, violation] : job->found) {
       FoundViolation& into = found[kind];
       const std::uint64_t runs = into.runs + violation.runs;
@@ -571,7 +581,7 @@ CampaignResult Campaign::collect() {
   result.interrupted = interrupted_;
   result.seeds_done = std::min(next_.load(), limit_.load());
   result.elapsed = elapsed();
-  if (!failure_) estimate_time_needed(result, result.elapsed - trials_end_.load());
+  if (!failure_) estimate_time_needed(result, result.elapsed - planner_.time_in_trials());
   if (failure_ && failure_->kind == RunFailure::Kind::kOverdue) {
     // Bounded, reported, and no verdict: what broke before stands all the same.
     std::string why = fmt::format("seed {}: {}", failed_seed_, failure_->text);

@@ -141,7 +141,7 @@ struct CampaignOptions {
   std::chrono::nanoseconds confirm_time = std::chrono::minutes(1);
   /// How a regression test gets at the store, if the backend cannot say.
   ServedStore served{};
-  /// Whether the campaign adds runs that aim at the methods and faults that it has not tested yet.
+  /// Whether the campaign adds targeted runs for the methods and faults that it has not tested yet.
   bool plans_evidence = false;
   /// With `plans_evidence`: the campaign may exceed `time` up to this while something is untested.
   std::optional<std::chrono::nanoseconds> max_time{};
@@ -270,7 +270,11 @@ struct CampaignResult {
   std::vector<FoundViolation> errors{};
   /// If the verdict is unknown because the time ended: an estimate of how much more is needed.
   std::optional<std::chrono::nanoseconds> time_needed{};
+  /// The work of all jobs on each kind of CampaignSummary::kinds, and on kTrialCalls.
+  std::map<std::string, std::chrono::nanoseconds> time_by_kind{};
 };
+
+inline constexpr const char* kTrialCalls = "trial-calls";
 
 inline constexpr std::size_t kUnknownRunsKept = 5;
 /// Their directory, below CampaignOptions::out.

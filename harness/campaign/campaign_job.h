@@ -24,6 +24,7 @@ struct CampaignJob {
   BackendDeclaration declared{};
   std::uint32_t overdue = 0;  // runs in a row that did not end in their time
   bool has_leaked = false;
+  std::map<std::string, Time> time_by_kind{};
   std::uint64_t seed = 0;                    // that it has selected
   std::optional<std::uint64_t> last_seed{};  // of its last run
   // For the progress; written by the job alone.
@@ -40,6 +41,7 @@ struct CampaignJob {
   void go_on_from(const CampaignResult& earlier) {
     summary = earlier.summary;
     summary.ran_out_of_time = false;
+    time_by_kind = earlier.time_by_kind;
     examples = earlier.examples;
     problems = earlier.problems;
     if (!earlier.errors.empty()) error = earlier.errors.front();

@@ -5,8 +5,11 @@
 #include <limits>
 #include <utility>
 
+#include "checker/visible.h"
 #include "harness/campaign/campaign.h"
 #include "harness/report/summary/summary_text.h"
+#include "harness/support/text/words.h"
+#include "harness/workload/table/kind_table.h"
 #include "harness/workload/table/store_access.h"
 
 namespace causalcheck {
@@ -76,6 +79,10 @@ Attempt<void> validate(const CampaignOptions& options) {
     return Refusal::because(std::move(text));
   };
   if (const auto ok = validate(options.plan); !ok) return ok;
+  if (!options.plan.kind.empty() && !parse_kind_of_run(options.plan.kind)) {
+    return refuse(fmt::format("there is no kind of run \"{}\"; the kinds are {}",
+                              visible(options.plan.kind), listed(names_of_all_kinds())));
+  }
   if (options.jobs < 1 || options.jobs > kJobsMax) {
     return refuse(fmt::format("jobs must be from 1 to {}, not {}", kJobsMax, options.jobs));
   }

@@ -47,6 +47,7 @@
 #include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/plan_file.h"
 #include "harness/workload/plan/script_rules.h"
+#include "harness/workload/table/targets.h"
 
 namespace causalcheck {
 namespace {
@@ -319,7 +320,7 @@ class ShrinkSearch {
     ShrinkOptions how = how_;
     how.watch = &runner_->watch();
     ShrinkResult shrunk =
-        shrink(runner_->runner(), draw_plan(options_.plan, found_.seed), wanted_, how);
+        shrink(runner_->runner(), draw_run(options_.plan, found_.seed), wanted_, how);
     std::vector<KnownFailure> known = options_.known;
     accept_known(known, shrunk.report);
     const bool is_same = found_.is_error

@@ -21,9 +21,9 @@ void add_counts(Counts& into, const Counts& from) {
 }  // namespace
 
 void CampaignSummary::ask_faults(const std::vector<std::string>& names) {
-  const FaultSet kinds = faults_of(names);
-  for (std::uint32_t i = 0; i < kinds.size(); ++i) {
-    faults[static_cast<std::size_t>(kinds.nth(i))].asked = true;
+  const FaultSet asked = faults_of(names);
+  for (std::uint32_t i = 0; i < asked.size(); ++i) {
+    faults[static_cast<std::size_t>(asked.nth(i))].asked = true;
   }
 }
 
@@ -144,6 +144,13 @@ void CampaignSummary::merge(const CampaignSummary& other) {
   }
   for (const auto& [name, tally] : other.engine_faults) engine_faults[name].merge(tally);
   for (const auto& [aim, count] : other.aimed_runs) aimed_runs[aim] += count;
+  for (const auto& [name, tally] : other.kinds) {
+    KindTally& into = kinds[name];
+    into.runs += tally.runs;
+    into.calls += tally.calls;
+    into.shortened += tally.shortened;
+  }
+  for (const auto& [what, count] : other.drawn_less) drawn_less[what] += count;
   ran_out_of_time = ran_out_of_time || other.ran_out_of_time;
   doubled_by_moves += other.doubled_by_moves;
   holds.runs += other.holds.runs;

@@ -57,6 +57,14 @@ struct HoldTally {
   bool operator==(const HoldTally&) const = default;
 };
 
+/// What the runs of one kind have done (docs/reference/budget.md).
+struct KindTally {
+  std::uint64_t runs = 0;
+  std::uint64_t calls = 0;
+  std::uint64_t shortened = 0;  // runs that were cut to fit into their time
+  bool operator==(const KindTally&) const = default;
+};
+
 inline constexpr std::size_t kStrategyCount = kStrategyKinds.size();
 
 /// What the runs of a campaign exercised and found, summed up. A value; the order in which runs are
@@ -93,10 +101,14 @@ struct CampaignSummary {
   AllValueOutcomes values{};
   LongFaultTally long_faults{};
   Coverage coverage{};
-  /// The number of aimed runs, by the name of their aim.
+  /// The number of targeted runs, by the name of their target.
   std::map<std::string, std::uint64_t> aimed_runs{};
   /// The time limit ended a campaign that plans its evidence.
   bool ran_out_of_time = false;
+  /// Of a table, or a store in a folder: each kind that it can have, by its name.
+  std::map<std::string, KindTally> kinds{};
+  /// What kept ending runs in the same way, with the number of runs that have left it out.
+  std::map<std::string, std::uint64_t> drawn_less{};
 
   /// These were asked for, as PlanOptions::faults names them.
   void ask_faults(const std::vector<std::string>& names);

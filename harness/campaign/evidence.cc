@@ -12,34 +12,35 @@
 namespace causalcheck {
 namespace {
 
-Aim aim_at_method(const std::string& method) {
-  using enum Aim::Goal;
-  if (method == kNamespaceMethod) return {kNamespaces};
+Target target_of_method(const std::string& method) {
+  using enum KindOfRun;
+  if (method == kNamespaceMethod) return {kNamespaceTour};
   const ApiVerb verb = verb_of_method(method);
-  if (verb == ApiVerb::kIncrement) return {kCounters};
-  if (verb == ApiVerb::kClose) return {kRaces};
-  if (verb == ApiVerb::kOperation) return {kOperations};
-  if (opens_watch(verb)) return {kWatches};
-  return {row_of(verb).reach == ApiReach::kQueue ? kQueue : kMap};
+  if (verb == ApiVerb::kIncrement) return {kCounterTour};
+  if (verb == ApiVerb::kClose) return {kRace};
+  if (verb == ApiVerb::kOperation) return {kOperationTour};
+  if (opens_watch(verb)) return {kWatchTour};
+  return {row_of(verb).reach == ApiReach::kQueue ? kQueueTour : kTour};
 }
 
 void add_missing_results(const CampaignSummary& summary, std::vector<MissingEvidence>& all) {
   const Coverage& coverage = summary.coverage;
-  const auto add = [&](const std::string& gap, const Aim& aim) {
+  const auto add = [&](const std::string& gap, const Target& target) {
     const bool is_declared = declares_gap(coverage, visible(gap));
-    if (is_declared && attempts_at(aim, summary) > 0) return;
-    all.push_back({visible(gap), {aim}, coverage.is_strict && !is_declared});
+    if (is_declared && attempts_at(target, summary) > 0) return;
+    all.push_back({visible(gap), {target}, coverage.is_strict && !is_declared});
   };
-  for (const std::string& method : undecided_methods(coverage)) add(method, aim_at_method(method));
+  for (const std::string& method : undecided_methods(coverage))
+    add(method, target_of_method(method));
   for (const auto& [choice, results] : coverage.decided_by_option) {
-    if (results == 0) add(choice, {Aim::Goal::kOptions});
+    if (results == 0) add(choice, {KindOfRun::kOptionTour});
   }
   if (!coverage.is_strict) return;
   // The optional calls of cascades.
   for (const Untested& line : undeclared_gaps(summary)) {
     const bool is_uncalled = line.id == "never-called" && coverage.decided.empty();
     if (!is_uncalled && line.id != "call-type") continue;
-    for (const std::string& gap : line.gaps) add(gap, {Aim::Goal::kCascade});
+    for (const std::string& gap : line.gaps) add(gap, {KindOfRun::kCascade});
   }
 }
 
@@ -47,31 +48,32 @@ void add_missing_faults(const CampaignSummary& summary, std::vector<MissingEvide
   for (const auto& [name, tally] : summary.asked_faults()) {
     if (tally.hit > 0 || has_nothing_to_hit(name, summary)) continue;
     all.push_back({"the fault " + name});
-    if (const auto kind = parse_fault_kind(name)) all.back().aims = {{Aim::Goal::kOneFault, *kind}};
+    if (const auto kind = parse_fault_kind(name))
+      all.back().targets = {{KindOfRun::kEachFault, *kind}};
   }
 }
 
-std::vector<Aim> aims_at_guarantee(const CampaignSummary& summary, Guarantee id) {
-  using enum Aim::Goal;
+std::vector<Target> targets_of_guarantee(const CampaignSummary& summary, Guarantee id) {
+  using enum KindOfRun;
   if (is_isolation_level(id)) return {{kTransactions}, {kCascade}};
   // A link may not show in time, so a replicated table can need many runs to complete a chain.
   if (id == Guarantee::kCausal && summary[id].named) return {{kChains}};
-  return {{kRaces}, {kChains}, {kCascade}};
+  return {{kRace}, {kChains}, {kCascade}};
 }
 
 void add_missing_checks(const CampaignSummary& summary, std::vector<MissingEvidence>& all) {
   for (const Guarantee id : all_guarantees()) {
     if (is_unexercised(summary, id) || !why_partly_checked(summary, id).empty()) {
       all.push_back(
-          {"the guarantee " + std::string(to_string(id)), aims_at_guarantee(summary, id)});
+          {"the guarantee " + std::string(to_string(id)), targets_of_guarantee(summary, id)});
     }
   }
   if (summary.runs == 0 || (summary.clients == 1 && summary.vacuous == summary.runs)) return;
   if (summary.vacuous == summary.runs) {
-    all.push_back({"reads of another client's writes", {{Aim::Goal::kCascade}}});
+    all.push_back({"reads of another client's writes", {{KindOfRun::kCascade}}});
   }
   if (summary.interleaves && summary.switches_inside == 0 && summary.clients > 1) {
-    all.push_back({"races inside a call", {{Aim::Goal::kRaces}}});
+    all.push_back({"races inside a call", {{KindOfRun::kRace}}});
   }
 }
 
@@ -91,8 +93,8 @@ bool has_nothing_to_hit(const std::string& fault, const CampaignSummary& summary
          kind != FaultKind::kPause && kind != FaultKind::kCrash;
 }
 
-std::uint64_t attempts_at(const Aim& aim, const CampaignSummary& summary) {
-  const auto found = summary.aimed_runs.find(aim.name());
+std::uint64_t attempts_at(const Target& target, const CampaignSummary& summary) {
+  const auto found = summary.aimed_runs.find(target.name());
   return found == summary.aimed_runs.end() ? 0 : found->second;
 }
 
@@ -114,8 +116,9 @@ FaultSet faults_with_unmet_writes(const CampaignSummary& summary) {
 }
 
 std::uint64_t usual_runs(const CampaignSummary& summary) {
-  const std::uint64_t short_runs = attempts_at({Aim::Goal::kSmallProgram}, summary) +
-                                   attempts_at({Aim::Goal::kNoFaults}, summary);
+  const auto calm = summary.kinds.find(std::string(to_string(KindOfRun::kNoFaults)));
+  const std::uint64_t short_runs = attempts_at({KindOfRun::kSmallProgram}, summary) +
+                                   (calm == summary.kinds.end() ? 0 : calm->second.runs);
   return summary.runs - std::min(summary.runs, short_runs);
 }
 
@@ -142,8 +145,9 @@ std::vector<std::string> methods_out_of_time(const CampaignSummary& summary) {
   std::vector<std::string> methods;
   if (!summary.ran_out_of_time) return methods;
   for (const std::string& method : undecided_methods(summary.coverage)) {
-    const bool has_had_its_chance = summary.coverage.api_calls.contains(method) ||
-                                    attempts_at(aim_at_method(method), summary) >= kPromptAttempts;
+    const bool has_had_its_chance =
+        summary.coverage.api_calls.contains(method) ||
+        attempts_at(target_of_method(method), summary) >= kPromptAttempts;
     if (has_had_its_chance || declares_gap(summary.coverage, visible(method))) continue;
     methods.push_back(visible(method));
   }
@@ -155,8 +159,9 @@ std::vector<std::string> untested_for_lack_of_time(const CampaignSummary& summar
   std::vector<std::string> untested = methods_out_of_time(summary);
   if (usual_runs(summary) >= kRunsToGiveUp) return untested;
   for (const MissingEvidence& one : missing_evidence(summary)) {
-    const bool is_gap = std::ranges::any_of(one.aims, [&](const Aim& aim) {
-      return aim.goal < Aim::Goal::kFaults && attempts_at(aim, summary) >= kPromptAttempts;
+    const bool is_gap = std::ranges::any_of(one.targets, [&](const Target& target) {
+      return is_tour(target.kind) && target.kind != KindOfRun::kOptionTour &&
+             attempts_at(target, summary) >= kPromptAttempts;
     });
     if (one.is_required && !is_gap && std::ranges::count(untested, one.what) == 0) {
       untested.push_back(one.what);

@@ -1,7 +1,7 @@
 #pragma once
 
 // A campaign holds only with evidence: each method has a decided result, each requested fault has
-// hit, and each claim could have failed. This file says what is missing; evidence_planner.h gets
+// hit, and each claim could have failed. This file says what is missing; the planner gets
 // it.
 
 #include <chrono>
@@ -12,11 +12,11 @@
 #include <vector>
 
 #include "harness/campaign/campaign_summary.h"
-#include "harness/workload/plan/aim.h"
+#include "harness/workload/table/targets.h"
 
 namespace causalcheck {
 
-/// An aim gets so many runs in a row. A method that they do not decide counts as a gap.
+/// A target gets so many runs in a row. A method that they do not decide counts as a gap.
 inline constexpr std::uint64_t kPromptAttempts = 4;
 /// What so many runs have not exercised is unlikely to be a matter of time.
 inline constexpr std::uint64_t kRunsToGiveUp = 200;
@@ -29,9 +29,9 @@ inline constexpr std::uint64_t kDiskFaultsOfAFolderMin = 30;
 
 /// Something that more runs may still test.
 struct MissingEvidence {
-  std::string what{};       // for people: "has", "the fault crash"
-  std::vector<Aim> aims{};  // the runs that are likely to test it
-  bool is_required = true;  // the verdict is unknown without it
+  std::string what{};             // for people: "has", "the fault crash"
+  std::vector<Target> targets{};  // the runs that are likely to test it
+  bool is_required = true;        // the verdict is unknown without it
 };
 
 [[nodiscard]] std::vector<MissingEvidence> missing_evidence(const CampaignSummary& summary);
@@ -39,12 +39,13 @@ struct MissingEvidence {
 /// Whether `fault` acts on messages, and the nodes are programs that have sent each other none.
 [[nodiscard]] bool has_nothing_to_hit(const std::string& fault, const CampaignSummary& summary);
 
-[[nodiscard]] std::uint64_t attempts_at(const Aim& aim, const CampaignSummary& summary);
+[[nodiscard]] std::uint64_t attempts_at(const Target& target, const CampaignSummary& summary);
 
 /// The faults that have hit, and that some verb which writes has not met yet.
 [[nodiscard]] FaultSet faults_with_unmet_writes(const CampaignSummary& summary);
 
-/// The runs other than small programs, which are too short to count towards a minimum.
+/// The runs other than small programs and runs of KindOfRun::kNoFaults, which are too short to
+/// count towards a minimum.
 [[nodiscard]] std::uint64_t usual_runs(const CampaignSummary& summary);
 /// The number of points in the masks of Coverage::points_seen or points_held.
 [[nodiscard]] std::uint64_t points_in(const std::map<std::string, std::uint64_t>& masks);

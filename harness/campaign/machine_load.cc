@@ -5,21 +5,15 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <fstream>
 #include <string>
-#include <utility>
 
-#include "harness/campaign/evidence_planner.h"
 #include "harness/run/schedule/steady_runtime.h"
 #include "harness/support/machine_limits.h"
 
 namespace causalcheck {
 namespace {
-
-std::chrono::nanoseconds most_allowance(const CampaignOptions& options) {
-  if (!options.max_time || !options.time || *options.time > kDefaultTime) return {};
-  return std::min(3 * *options.time, *options.max_time - *options.time);
-}
 
 // The load average would still count a build or a campaign that has just ended.
 std::uint32_t idle_processors() {
@@ -55,23 +49,6 @@ std::uint32_t automatic_jobs() { return std::clamp(idle_processors(), 1U, kAutom
 double share_of_processor() {
   static const auto kRoom = static_cast<double>(::sysconf(_SC_NPROCESSORS_ONLN) + 1);
   return kRoom / std::max<double>(kRoom, runnable_threads().value_or(0));
-}
-
-LoadAllowance::LoadAllowance(const CampaignOptions& options, std::function<double()> share)
-    : time_(options.time.value_or(std::chrono::nanoseconds())),
-      most_(most_allowance(options)),
-      share_(std::move(share)) {}
-
-std::chrono::nanoseconds LoadAllowance::after(std::chrono::nanoseconds elapsed) const {
-  constexpr std::chrono::milliseconds kSampleInterval{50};
-  const std::lock_guard lock(mutex_);
-  // A budget that is over must not begin again.
-  const bool is_over = sampled_at_ >= time_ + lost_;
-  if (lost_ < most_ && !is_over && elapsed - sampled_at_ >= kSampleInterval) {
-    const auto since = elapsed - std::exchange(sampled_at_, elapsed);
-    lost_ += std::chrono::duration_cast<std::chrono::nanoseconds>(since * (1 - share_()));
-  }
-  return std::min(lost_, most_);
 }
 
 }  // namespace causalcheck

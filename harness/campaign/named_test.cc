@@ -13,7 +13,7 @@
 
 #include "checker/visible.h"
 #include "harness/campaign/corpus.h"
-#include "harness/campaign/evidence_planner.h"
+#include "harness/campaign/planner/default_budget.h"
 #include "harness/campaign/test_places.h"
 #include "harness/report/summary/option_spelling.h"
 #include "harness/report/summary/summary_text.h"

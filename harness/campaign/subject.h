@@ -9,6 +9,7 @@
 
 #include "harness/campaign/campaign.h"
 #include "harness/campaign/corpus.h"
+#include "harness/campaign/planner/run_planner.h"
 #include "harness/campaign/saved_run.h"
 
 namespace causalcheck {
@@ -17,9 +18,6 @@ class KnownCauses;
 
 inline constexpr std::string_view kNondeterminismAdvice =
     "A store with threads, clocks or randomness of its own has to declare Execution::kThreads.";
-
-/// What a worker makes of an aimed seed (harness/workload/plan/aim.h).
-enum class AimSupport : std::uint8_t { kNone, kCascades, kScripts };
 
 /// Makes the runs of one job, on an instance of the subject that no other job uses.
 ///
@@ -30,7 +28,9 @@ class Worker {
   virtual ~Worker() = default;
 
   [[nodiscard]] virtual BackendDeclaration declared() const = 0;
-  [[nodiscard]] virtual AimSupport aim_support() const { return AimSupport::kNone; }
+  [[nodiscard]] virtual PlannedWorker planned() { return {}; }
+  /// Of the selected seed. Empty unless its runs have kinds.
+  [[nodiscard]] virtual std::string kind() const { return {}; }
   /// Null if the subject is no backend.
   [[nodiscard]] virtual Backend* backend() const { return nullptr; }
   /// `name` starts every name that the runs create in the store.
@@ -112,6 +112,7 @@ class BackendSubject : public Subject {
   [[nodiscard]] Result<std::unique_ptr<Worker>> make_worker(
       const CampaignOptions& options) override;
   void shrink(const CampaignOptions& options, Workers& workers, CampaignResult& result) override;
+  void conclude(CampaignResult& result) override;
 
  protected:
   [[nodiscard]] std::unique_ptr<Worker> worker_on(const CampaignOptions& options,

@@ -12,10 +12,10 @@
 #include "harness/run/burst.h"
 #include "harness/run/inconclusive.h"
 #include "harness/run/response_size.h"
+#include "harness/run/run.h"
 #include "harness/run/schedule/steady_runtime.h"
 #include "harness/run/settled_reads.h"
 #include "harness/store/parsed_offers.h"
-#include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/offer.h"
 #include "harness/workload/table/store_access.h"
@@ -152,14 +152,16 @@ void note_withheld_calls(const Plan& plan, const History& history, Report& repor
 }
 
 Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& recorder,
-                              const AgreementLimits& limits, const std::function<bool()>& is_late,
-                              const std::function<bool(std::size_t)>& skips) {
+                              const AgreementLimits& limits, const RunnerOptions& options) {
   std::vector<ApiCall> all = has_spans(plan.script) ? api_calls_of(with_all_spans(plan.script))
                                                     : api_calls_of(plan.script);
   std::size_t items = 0;
   for (const ApiCall& call : all) items += items_in(call);
-  const auto until = std::chrono::steady_clock::now() +
-                     kDrawnScriptTime * static_cast<int>(1 + items / kItemsOfThatTime);
+  const Time time = kDrawnScriptTime * static_cast<int>(1 + items / kItemsOfThatTime);
+  const auto has_had_its_time = [&, until = std::chrono::steady_clock::now() + time] {
+    return options.has_run_for ? options.has_run_for(time)
+                               : std::chrono::steady_clock::now() > until;
+  };
   model::TransactionRule transaction(true);
   const std::size_t listings_max = listings_per_request(all);
   for (std::span<ApiCall> rest(all); !rest.empty();) {
@@ -191,10 +193,10 @@ Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& record
       if (read.outlasted_lag) continue;
     }
     // The final reads must not meet an open transaction.
-    const bool may_stop = !plan.choices && !aim_of(plan.seed) && !transaction.is_open();
-    if (has_hung || (is_late && is_late())) break;
-    if (may_stop && std::chrono::steady_clock::now() > until) break;
-    if (may_stop && skips && skips(all.size() - rest.size())) break;
+    const bool may_stop = !plan.choices && !plan.turn && !transaction.is_open() && !rest.empty();
+    if (has_hung || (options.is_late && options.is_late())) break;
+    if (may_stop && has_had_its_time()) break;
+    if (may_stop && options.skips_call && options.skips_call(all.size() - rest.size())) break;
   }
   return {};
 }

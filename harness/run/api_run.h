@@ -14,6 +14,8 @@
 
 namespace causalcheck {
 
+struct RunnerOptions;
+
 struct AgreementLimits;
 
 /// How many keys, pairs or steps a call has in its list. 0 if it takes no list.
@@ -30,11 +32,10 @@ void record_opening(const Plan& plan, const OffersApi& api, Recorder& recorder);
 void note_withheld_calls(const Plan& plan, const History& history, Report& report);
 
 /// Runs the script in a few requests. A drawn script ends early on a slow store, or at a call that
-/// it `skips`. Any script ends once it `is_late`. Both may be null. Errors: of make_calls.
+/// the `options` skip. Any script ends once they say that it is late. Errors: of make_calls.
 [[nodiscard]] Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& recorder,
                                             const AgreementLimits& limits,
-                                            const std::function<bool()>& is_late,
-                                            const std::function<bool(std::size_t)>& skips);
+                                            const RunnerOptions& options);
 
 /// Asks the user's model for the steps that the check of `history` needs, and returns them as its
 /// ApiVerb::kModel call. Errors: the model's.

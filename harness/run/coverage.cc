@@ -7,7 +7,7 @@
 #include "harness/store/simulated.h"
 #include "harness/store/speaks_exec.h"
 #include "harness/workload/cascade/cascade.h"
-#include "harness/workload/plan/aim.h"
+#include "harness/workload/table/kind_table.h"
 
 namespace causalcheck {
 namespace {
@@ -68,7 +68,8 @@ void add_coverage(const Cascade& cascade, const History& history, Coverage& cove
 }
 
 void add_simulated_work(const Plan& plan, const SimulatedWork& work, Coverage& coverage) {
-  (is_small_program(plan.seed) ? coverage.small_steps : coverage.other_steps) += work.steps;
+  (kind_of(plan) == KindOfRun::kSmallProgram ? coverage.small_steps : coverage.other_steps) +=
+      work.steps;
   const auto held = std::ranges::find_if(
       plan.script, [](const ScriptEntry& one) { return one.hold.has_value(); });
   if (held == plan.script.end()) return;

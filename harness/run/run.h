@@ -141,6 +141,9 @@ struct RunnerOptions {
   /// Scripts without faults share the process of a store in a folder, as drawn runs do. The caller
   /// has to confirm a failure in a new process.
   bool shares_process = false;
+  /// If set, it decides in place of the real time whether a drawn script without faults has run for
+  /// so long that it has to end.
+  std::function<bool(Time)> has_run_for{};
 };
 
 /// Makes runs on one backend, one after another, from a plan to a verdict.

@@ -59,9 +59,9 @@ std::optional<std::string> Runner::Parts::drive_script(const Plan& plan) {
     return failed;
   }
   assert(driver_ == Driver::kStretches && plan.faults.empty());
-  has_lost_stretch_ = run_in_stretches(plan, *api_, recorder_, {convergence_, declared_.lag_max},
-                                       options_.is_late, options_.skips_call)
-                          .has_error();
+  has_lost_stretch_ =
+      run_in_stretches(plan, *api_, recorder_, {convergence_, declared_.lag_max}, options_)
+          .has_error();
   ++progress_;
   return std::nullopt;
 }

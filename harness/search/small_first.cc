@@ -110,9 +110,11 @@ OpenedCampaign run_small_first(const CampaignOptions& options, bool simulated) {
     opened.campaign = run_campaign(options);
     opened.first.is_in_summary = true;
     opened.first.programs = opened.first.interleavings =
-        attempts_at({Aim::Goal::kSmallProgram}, opened.campaign.summary);
+        attempts_at({KindOfRun::kSmallProgram}, opened.campaign.summary);
     opened.first.broke =
-        std::ranges::any_of(opened.campaign.found, &is_small_program, &FoundViolation::seed);
+        std::ranges::any_of(opened.campaign.found, [](const FoundViolation& found) {
+          return target_of(found.seed) == Target{KindOfRun::kSmallProgram};
+        });
     return opened;
   }
   if (has_stopped) return {run_campaign(options)};

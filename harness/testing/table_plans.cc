@@ -14,8 +14,8 @@ Plan TablePlans::draw(const PlanOptions& options, std::uint64_t seed) {
     return known->second;
   for (std::uint64_t next = seed;; next = split_mix(next)) {
     Plan plan = draw_plan(options, next);
-    const bool is_trial =
-        !planner_.complete(options, planner_.kind_of(options, plan), plan).empty();
+    plan.kind = to_string(KindDeck(options, planner_.traits(options, plan)).kind_of(next));
+    const bool is_trial = !planner_.complete(options, plan).empty();
     if (plan.script.empty()) continue;  // it stayed a cascade
     if (is_trial) failed_trials_.emplace(seed, plan);
     return plan;

@@ -160,9 +160,9 @@ def make(env):
     return {"put": put, "get": rows.get, "maintain": maintain, "close": close, "contract": {"persistent": True}}
 api.serve(make, threads=True, disposable=True)
 """)
-        bursts = f"--seed 5 --shard 1/8 --jobs 1 {FIND_ONLY} --runs"
-        self.result(f"fuzz 'exec:python3 store.py keeps' {bursts} 160")
-        self.result(f"fuzz 'exec:python3 store.py drops' {bursts} 4000", 1)
+        bursts = f"--kind burst --seed 1 --jobs 1 {FIND_ONLY} --runs"
+        self.result(f"fuzz 'exec:python3 store.py keeps' {bursts} 20")
+        self.result(f"fuzz 'exec:python3 store.py drops' {bursts} 500", 1)
 
 
 class KeptFailures(Language):

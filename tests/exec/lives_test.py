@@ -84,8 +84,7 @@ def make(env):
 serve(make, folder=True)
 """
 
-IN_FOLDER = "--seed 6 --shard 1/8 --runs"  # only the seeds of lives
-IN_MEMORY = "--seed 38 --shard 1/64 --runs"
+LIVES = "--kind soak --seed 1 --runs"
 
 
 class LifeTest(ProgramTest):
@@ -103,8 +102,8 @@ class LifeTest(ProgramTest):
 
 class Lives(LifeTest):
     def test_a_store_of_fixed_size_may_say_that_it_is_full(self):
-        self.assertEqual(self.fuzz("tree.py fills", f"{IN_MEMORY} 3", 0), [])
-        self.fuzz("tree.py splits", f"{IN_MEMORY} 3", 1)
+        self.assertEqual(self.fuzz("tree.py fills", f"{LIVES} 1", 0), [])
+        self.fuzz("tree.py splits", f"{LIVES} 1", 1)
     def test_the_correct_store_holds(self):
         self.fuzz("tree.py folder", "--seed 1 --runs 24", 0)
         self.fuzz("tree.py", "--seed 1 --runs 110", 0)
@@ -112,13 +111,13 @@ class Lives(LifeTest):
     def test_bugs_of_an_old_store_are_found(self):
         for bug in ("batch", "commit", "range", "snapshot", "tiny"):
             with self.subTest(bug):
-                self.fuzz(f"tree.py folder {bug}", f"{IN_FOLDER} 160", 1)
+                self.fuzz(f"tree.py folder {bug}", f"{LIVES} 20", 1)
 
     def test_an_ordered_store_in_memory_gets_old_too(self):
-        self.fuzz("tree.py range", f"{IN_MEMORY} 1280", 1)
+        self.fuzz("tree.py range", f"{LIVES} 20", 1)
 
     def test_some_lives_are_larger(self):
-        self.fuzz("tree.py folder large", "--seed 62 --runs 1", 1)
+        self.fuzz("tree.py folder large", f"{LIVES} 40", 1)
 
     def test_a_store_may_refuse_a_larger_write_than_was_tried(self):
         for count, code in (1100, 1), (1300, 0):
@@ -131,17 +130,18 @@ class Lives(LifeTest):
 
 class Faults(LifeTest):
     def test_an_old_store_crashes(self):
-        self.fuzz("tree.py folder", "--faults crash --seed 5 --runs 2", 0)
-        self.fuzz("tree.py folder recovery", f"--faults crash {IN_FOLDER} 160", 1)
+        self.fuzz("tree.py folder", f"--faults crash {LIVES} 2", 0)
+        self.fuzz("tree.py folder recovery", f"--faults crash {LIVES} 20", 1)
 
     def test_images_are_taken_of_an_old_store(self):
-        seeds = "--faults crash --shard 1/12 --seed"  # short runs with images have the seeds 4, 12, 16 and so on
-        for store, chosen in ("tree.py folder rewrite", "4 --runs 25"), ("tree.py folder", "8 --runs 13"):
+        seeds = "--faults crash --kind crash-images --seed 1"
+        # With --events, no store gets old.
+        for store, chosen in ("tree.py folder rewrite", "--events 100 --runs 3"), ("tree.py folder", "--runs 4"):
             self.sh(f"causalcheck fuzz 'exec:python3 -S {store}' --jobs 1 {seeds} {chosen} --json >result || [ $? = 2 ]")  # no run is cut
             result = json.loads(self.read("result"))
             self.assertEqual(result["violations"], [])
             self.assertGreater(result["faults"]["crash"]["images"], 0)
-        self.fuzz("tree.py folder rewrite", f"{seeds} 8 --runs 240", 1)
+        self.fuzz("tree.py folder rewrite", f"{seeds} --runs 60", 1)
 
     def test_verbs_that_never_met_a_fault_are_named(self):
         result = self.result(f"fuzz 'exec:python3 -S tree.py folder' --faults crash --seed 1 --runs 3 --events 8 {FIND_ONLY}")
@@ -194,8 +194,8 @@ def make(env):
     return {"put": put, "get": rows.get, "close": lambda: os.close(file), "contract": {"evicts": False}}
 serve(make, folder=True)
 """)
-        for seed in 4, 12, 16:  # these take images
-            flags = f"--faults power-loss --vary keys --seed {seed} --runs 1"
+        for seed in 1, 2, 3:
+            flags = f"--faults power-loss --vary keys --kind crash-images --seed {seed} --runs 1"
             self.assertRegex(self.fuzz("dsync.py wrong", flags, 1)[0]["counterexample"], "killed during pwrite64 of log")
         self.fuzz("dsync.py right", flags, 0)
 
@@ -208,8 +208,8 @@ serve(make, folder=True)
             self.assertIn("hung and was killed", self.sh("causalcheck replay plan.json --call-timeout 1s --times 1", code))
 
     def test_writes_and_maintenance_meet_a_damaged_file(self):
-        flags = "--faults corruption --seed 1 --shard 1/2 --events 12 --runs"  # no seeds with images, which are only read
-        self.fuzz("files.py none", f"{flags} 16", 0)
+        flags = "--faults corruption --seed 1 --kind map --events 12 --runs"  # images are only read
+        self.fuzz("files.py none", f"{flags} 8", 0)
         for verb in ("append", "maintain"):
             with self.subTest(verb):
                 self.assertEqual(self.fuzz(f"files.py {verb}", f"{flags} 400", 1)[0]["guarantee"], "model")
@@ -217,7 +217,7 @@ serve(make, folder=True)
 
 class LongFailures(LifeTest):
     def shrunk(self, words):
-        (found,) = self.fuzz(f"tree.py {words}", f"{IN_MEMORY} 1280 {UNTIMED} --shrink-runs 400", 1)
+        (found,) = self.fuzz(f"tree.py {words}", f"{LIVES} 20 {UNTIMED} --shrink-runs 400", 1)
         calls = found["counterexample"].split("\n\n")[1].splitlines()
         self.assertLessEqual(max(map(len, calls)), 120, calls)
         return found["shrunk"]["calls"], calls

@@ -119,21 +119,20 @@ class Combinations(ProgramTest):
         self.assertIn("putMany(", self.fuzz(FILE, "torn", "--faults crash --events 20 --runs 300", 1))
 
     def test_crash_images_have_bulk_writes_that_spill(self):
-        self.assertIn("putMany(", self.fuzz(FILE, "spills", "--faults crash --seed 4 --shard 1/4 --events 60 --runs 40", 1))
+        self.assertIn("putMany(", self.fuzz(FILE, "spills", "--faults crash --kind crash-images --events 60 --runs 40", 1))
 
     def test_crash_images_show_a_torn_verb_or_operation(self):
         for source, call in (FILE, "putMany("), (TRANSFER, "transfer("):
             with self.subTest(call):
-                images = "--faults crash --seed 8 --events 60"  # every fourth seed reads images
-                self.assertRegex(self.fuzz(source, "none", f"{images} --runs 3", 0), "folders opened +[1-9]")
-                self.assertIn(call, self.fuzz(source, "torn", f"{images} --runs 1", 1))
+                images = "--faults crash --events 60"
+                self.assertRegex(self.fuzz(source, "none", f"{images} --runs 6", 0), "folders opened +[1-9]")
+                self.assertIn(call, self.fuzz(source, "torn", f"{images} --kind crash-images --runs 10", 1))
 
     def test_long_runs_and_frequent_io_errors_have_the_options_of_a_table(self):
-        # The shards have only seeds of these two kinds of run.
-        for bug, flags in ("full", "--faults crash --seed 6 --shard 1/16"), ("ignored", "--faults io-error,crash --seed 3 --shard 1/4"):
+        for bug, flags in ("full", "--faults crash --kind soak"), ("ignored", "--faults io-error,crash --kind io-errors"):
             with self.subTest(bug):
-                self.assertIn("lax: true", self.fuzz(OPTIONAL, bug, f"{flags} --runs 400", 1))
-                self.fuzz(OPTIONAL, "none", f"{flags} --runs 17", 0)
+                self.assertIn("lax: true", self.fuzz(OPTIONAL, bug, f"{flags} --runs 100", 1))
+                self.fuzz(OPTIONAL, "none", f"{flags} --runs 3", 0)
 
     def test_slow_calls_that_succeed_are_no_stall(self):
         self.write("store.py", """

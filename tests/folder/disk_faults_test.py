@@ -83,11 +83,11 @@ serve(make, folder=True)
 
     def test_the_first_crash_images_show_a_wide_delete_that_is_not_synced(self) -> None:
         self.write("store.py", self.STORE)
-        flags = "--faults power-loss --seed 4 --runs 1"
+        flags = "--faults power-loss --kind crash-images --seed 1 --runs 1"
         for verb in "clear", "deletePrefix":
             with self.subTest(verb):
                 self.assertIn(verb, self.told(self.campaign(f"{sys.executable} -S store.py {verb}", flags, 1)))
-        self.assertEqual(self.campaign(f"{sys.executable} -S store.py", "--faults power-loss --seed 4 --runs 2", 0)["violations"], [])
+        self.assertEqual(self.campaign(f"{sys.executable} -S store.py", "--faults power-loss --seed 1 --runs 6", 0)["violations"], [])
 
 
 class Compaction(DiskTest):
@@ -105,16 +105,16 @@ class Compaction(DiskTest):
     def test_the_first_crash_images_show_a_kill_within_each_way_to_maintain(self) -> None:
         self.write("store.py", self.STORE)
         command = f"{sys.executable} -S store.py"
-        for seed in 4, 8, 12:
+        for seed in 1, 2, 3:
             with self.subTest(seed):
-                self.assertIn("maintain", self.told(self.campaign(f"{command} unlinks", f"--faults crash --seed {seed} --runs 1 --events 4", 1)))
-        self.assertEqual(self.campaign(command, "--faults crash --seed 4 --runs 2", 0)["violations"], [])
+                self.assertIn("maintain", self.told(self.campaign(f"{command} unlinks", f"--faults crash --kind crash-images --seed {seed} --runs 1 --events 4", 1)))
+        self.assertEqual(self.campaign(command, "--faults crash --seed 1 --runs 6", 0)["violations"], [])
 
     def test_those_images_are_also_opened_after_the_budget(self) -> None:
         self.write("store.py", self.STORE.replace('"abcd"', '"abcdefghijklmnopqrst"'))
-        flags = "--faults crash --seed 4 --jobs 1 --time 1ms --max-time 10m"
+        flags = "--faults crash --kind crash-images --seed 1 --jobs 1 --time 1ms --max-time 10m"
         found = self.campaign(f"{sys.executable} -S store.py unlinks", flags, 1)["violations"][0]
-        self.assertEqual(found["seed"], 4)
+        self.assertEqual(found["seed"], 1)
 
 
 class SlowDisk(DiskTest):
@@ -158,7 +158,7 @@ class IoErrors(DiskTest):
         self.assertIn("its unsynced data were dropped", (self.artifact(result) / "history.jsonl").read_text())
 
     def test_a_short_read_is_not_the_end_of_the_file(self) -> None:
-        result = self.campaign(engine("short-read"), "--faults io-error --seed 3 --runs 400 --shard 1/4", 1)
+        result = self.campaign(engine("short-read"), "--faults io-error --kind io-errors --seed 1 --runs 100", 1)
         self.assertRegex((self.artifact(result) / "history.jsonl").read_text(), r"pread64 of \d+.log read only \d+ of \d+ bytes")
 
     def test_the_correct_engine_holds(self) -> None:
@@ -223,7 +223,7 @@ class Expiry(DiskTest):
     def test_crash_images_show_a_time_to_live(self) -> None:
         for bug in "unsaved", "halves":
             with self.subTest(bug):
-                result = self.campaign(self.backend(bug), "--faults crash --seed 4 --runs 2", 1)
+                result = self.campaign(self.backend(bug), "--faults crash --kind crash-images --seed 1 --runs 10", 1)
                 self.sh(f"causalcheck replay {self.artifact(result)} --times 1", 1)
 
     def test_no_restart_turns_the_clock_back(self) -> None:
@@ -233,21 +233,21 @@ class Expiry(DiskTest):
 
 class WholeLife(DiskTest):
     def test_a_crash_in_the_first_open(self) -> None:
-        result = self.campaign(engine("half-created"), "--faults crash --seed 4 --runs 40 --events 5", 1)
+        result = self.campaign(engine("half-created"), "--faults crash --kind crash-images --seed 1 --runs 10 --events 5", 1)
         self.assertIn("killed in the first open, before write of format", self.told(result))
         self.sh(f"causalcheck replay {self.artifact(result)} --times 1", 1)
 
     def test_a_known_failure_to_open_does_not_hide_the_other_images(self) -> None:
-        result = self.campaign(engine("half-created"), "--faults crash --seed 4 --runs 17 --shard 1/4 --events 10 --keep-going", 1)
+        result = self.campaign(engine("half-created"), "--faults crash --kind crash-images --seed 1 --runs 5 --events 10 --keep-going", 1)
         self.assertEqual([violation["runs"] for violation in result["violations"]], [1])
 
     def test_a_torn_image_is_written_to_after_its_recovery(self) -> None:
-        flags = "--faults power-loss --seed 4 --runs 17 --shard 1/4 --events 10"  # only the seeds with crash images
+        flags = "--faults power-loss --kind crash-images --seed 1 --runs 20 --events 10"
         self.assertIn('"after"', self.told(self.campaign(engine("torn-tail"), flags, 1)))
         self.campaign(engine(), "--faults power-loss --seed 1 --runs 8 --events 30", 0)
 
     def test_a_run_with_many_keys_ends_with_the_time(self) -> None:
-        self.sh(f"causalcheck fuzz {shlex.quote('exec:' + paged())} --seed 6 --time 1ms --jobs 1 --json >result || [ $? = 2 ]")
+        self.sh(f"causalcheck fuzz {shlex.quote('exec:' + paged())} --kind soak --seed 1 --time 1ms --jobs 1 --json >result || [ $? = 2 ]")
         self.assertEqual(json.loads(self.read("result"))["counts"]["events"], 1)
 
     def test_an_overwrite_survives_an_undone_extension(self) -> None:
@@ -256,15 +256,15 @@ class WholeLife(DiskTest):
         self.assertIn("shorter than its header says", self.sentence(self.campaign(paged("unsynced-growth"), f"{flags} 200", 1)))
 
     def test_the_engine_with_the_bugs_of_growing_files_and_many_keys(self) -> None:
-        result = self.campaign(engine("unsynced-growth"), "--faults power-loss --seed 4 --runs 200 --shard 1/4", 1)
+        result = self.campaign(engine("unsynced-growth"), "--faults power-loss --kind crash-images --seed 1 --runs 50", 1)
         self.assertIn("shorter than its header says", self.sentence(result))
-        self.campaign(engine("small-index"), "--faults crash --seed 6 --runs 1", 1)
+        self.campaign(engine("small-index"), "--faults crash --kind soak --seed 1 --runs 20", 1)
 
     def test_a_store_that_names_its_folder_in_its_files_is_not_accused(self) -> None:
         result = self.campaign(paged("stays-in-place"), "--faults crash --seed 1 --events 30 --vary keys --runs 4", 0)
         self.assertGreater(result["faults"]["crash"]["images"], 0)
         # In another folder it refuses every image, which is legal after corruption.
-        self.campaign(paged("stays-in-place claims-detection"), "--faults corruption --seed 4 --events 20 --vary keys --runs 1", 1)
+        self.campaign(paged("stays-in-place claims-detection"), "--faults corruption --kind crash-images --seed 1 --events 20 --vary keys --runs 1", 1)
 
     def test_some_runs_have_hundreds_of_keys(self) -> None:
         self.campaign(paged(), "--seeds 1..6", 0)

@@ -48,10 +48,9 @@ serve(make, folder=True)
 
 
 class Sites(FolderTest):
-    def campaign(self, bug, code, runs=400, faults="io-error", flags=FIND_ONLY):
-        """The shard has only the seeds of runs with I/O errors."""
+    def campaign(self, bug, code, runs=100, faults="io-error", flags=FIND_ONLY, kind="io-errors"):
         self.write("store.py", STORE)
-        return self.result(f"fuzz 'exec:{sys.executable} -S store.py {bug}' --faults {faults} --seed 3 --shard 1/4 --runs {runs} --events 16 {flags}", code)
+        return self.result(f"fuzz 'exec:{sys.executable} -S store.py {bug}' --faults {faults} --seed 1 --kind {kind} --runs {runs} --events 16 {flags}", code)
 
     def found(self, bug):
         result = self.campaign(bug, 1)
@@ -59,7 +58,7 @@ class Sites(FolderTest):
         return result["violations"][0]["counterexample"]
 
     def test_a_correct_store_holds_with_an_error_at_each_site(self):
-        result = self.campaign("", 0, runs=28, faults="io-error,power-loss")
+        result = self.campaign("", 0, runs=7, faults="io-error,power-loss")
         sites = result["errors_at_site"]
         self.assertLessEqual({"first open: write of *.new", "recovery: read of index", "close: rename to index", "open: read of index",
                               "get: read of *.rows", "put: fsync of *.new", "maintain: rename to index"}, set(sites))
@@ -67,9 +66,9 @@ class Sites(FolderTest):
         self.assertNotIn("error-sites", str(result["not_tested"]))
 
     def test_what_had_no_error_is_named_and_fails_no_strict_test(self):
-        for faults, runs, untested in ("io-error", 1 + 4, "error-sites"), ("power-loss", 12, "io-errors"):
+        for faults, kind, untested in ("io-error", "io-errors", "error-sites"), ("power-loss", "map", "io-errors"):
             with self.subTest(faults):
-                lines = [line for line in self.campaign("", 0, runs, faults)["not_tested"] if line["id"] == untested]
+                lines = [line for line in self.campaign("", 0, 2 if faults == "io-error" else 12, faults, kind=kind)["not_tested"] if line["id"] == untested]
                 self.assertEqual([line.get("gaps", []) for line in lines], [[]])
 
     def test_an_error_in_the_first_open(self):

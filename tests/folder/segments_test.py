@@ -7,21 +7,20 @@ import sys
 from tests.folder.folder_tests import FolderTest
 from tests.program import FIND_ONLY, SOURCE
 
-# The first seed of each kind of run.
-GENERATIONS, BLOCK_ENDS, SIZES, IMAGES = 69, 70, 71, 4
+GENERATIONS, BLOCK_ENDS, SIZES, IMAGES = "generations", "block-ends", "sizes", "crash-images"
 CUTS = "--faults crash,power-loss"
 
 
 class SegmentsTest(FolderTest):
-    def run_seed(self, words, seed, code, flags="--faults none"):
+    def run_seed(self, words, kind, code, flags="--faults none", seed=1):
         backend = shlex.quote(f"exec:{sys.executable} -S {SOURCE}/fixtures/api/segments.py {words}")
-        return self.result(f"fuzz {backend} --seed {seed} --jobs 1 {FIND_ONLY} {flags}", code)
+        return self.result(f"fuzz {backend} --kind {kind} --seed {seed} --jobs 1 {FIND_ONLY} {flags}", code)
 
 
 class PageCache(SegmentsTest):
     def test_a_value_that_was_read_has_to_be_synced_only_under_linearizable(self):
         flags = f"{CUTS} --events 10 --claim linearizable"
-        found = self.run_seed("unsynced-recovery", IMAGES, 1, f"{flags} --runs 200")
+        found = self.run_seed("unsynced-recovery", IMAGES, 1, f"{flags} --runs 50")
         plan = json.loads((self.artifact(found) / "plan.json").read_text())
 
         def replay(code, old="", new="", claim="--claim linearizable"):
@@ -36,14 +35,15 @@ class PageCache(SegmentsTest):
 
     def test_an_acknowledged_write_needs_what_the_recovery_found(self):
         flags = f"{CUTS} --events 10 --file-system posix"
-        found = self.run_seed("unsynced-name", IMAGES, 1, f"{flags} --runs 200")
+        found = self.run_seed("unsynced-name", IMAGES, 1, f"{flags} --runs 50")
         self.assertIn("creation of logs undone", (self.artifact(found) / "report.txt").read_text())
-        self.run_seed("", found["violations"][0]["seed"], 0, flags)
+        self.run_seed("", IMAGES, 0, flags, found["violations"][0]["seed"])
 
 
 class Scale(SegmentsTest):
     def test_the_control_holds(self):
-        self.assertNotIn("large values", str(self.run_seed("", GENERATIONS, 0, "--faults none --runs 3")["not_tested"]))
+        for kind in GENERATIONS, BLOCK_ENDS, SIZES:
+            self.assertNotIn("large values", str(self.run_seed("", kind, 0)["not_tested"]))
 
     def test_the_hundredth_file(self):
         self.run_seed("two-digits", GENERATIONS, 1)
@@ -58,9 +58,9 @@ class Scale(SegmentsTest):
         self.run_seed("huge-record", SIZES, 1)
 
     def test_the_other_bugs_are_found_across_crashes(self):
-        for words, seed in ("text-order", GENERATIONS), ("split-header", BLOCK_ENDS), ("whole-buffer", SIZES), ("huge-record", SIZES):
+        for words, kind in ("text-order", GENERATIONS), ("split-header", BLOCK_ENDS), ("whole-buffer", SIZES), ("huge-record", SIZES):
             with self.subTest(words):
-                self.assertIn("crash", (self.artifact(self.run_seed(words, seed, 1, "--faults crash")) / "report.txt").read_text())
+                self.assertIn("crash", (self.artifact(self.run_seed(words, kind, 1, "--faults crash")) / "report.txt").read_text())
                 self.run_seed("", seed, 0, "--faults crash")
 
     def expect_hint(self, words):

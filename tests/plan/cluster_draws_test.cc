@@ -8,30 +8,16 @@
 
 #include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/script_rules.h"
-#include "harness/workload/table/api_script.h"
-#include "harness/workload/table/pools.h"
+#include "tests/typical_stores.h"
 
 namespace causalcheck {
 namespace {
 
 Plan plan_of_cluster(std::uint64_t seed) {
-  const std::vector<std::string> kinds{"crash",      "io-error", "partition", "pause",
-                                       "power-loss", "shutdown", "slow-disk"};
-  const PlanOptions options{.faults = kinds,
-                            .variety = Variety{.keys = true, .events = true},
-                            .long_faults = {.one_in = 1,
-                                            .kinds = kinds,
-                                            .failover_ms = 1000,
-                                            .cuts_links = true,
-                                            .stops_all = true,
-                                            .in_sequence = true,
-                                            .nodes = 3}};
-  const TableOffer offer(Datum::of_object({{"owned", Datum::of_boolean(true)},
-                                           {"settles", Datum::of_boolean(true)},
-                                           {"verbs", Datum::of_list({"put", "get"})}}));
-  Plan plan = draw_plan(options, seed);
-  draw_api_script(options, menu_of(offer, {}, pools_for(offer)), plan);
-  return plan;
+  TypicalStore store = cluster_of_three();
+  store.options.variety->values = false;
+  store.options.kind = "map";
+  return store.plan(seed);
 }
 
 TEST(ClusterDraws, EachFaultHasAKeyThatIsWrittenOnceBeforeItAndReadAtTheEnd) {

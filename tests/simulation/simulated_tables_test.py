@@ -28,10 +28,10 @@ class Python(SimulationCase):
 
 class Commits(SimulationCase):
     COMMITS = f"python3 -S {SOURCE}/fixtures/api/commits.py"
-    GENERATIONS, SIZES = 69, 71  # the first seed of each kind of run
+    GENERATIONS, SIZES = "generations", "sizes"
 
-    def run_seed(self, words, seed, code):
-        return self.result(f"fuzz 'exec:{self.COMMITS} {words}' --seed {seed} --jobs 1 {FIND_ONLY}", code)
+    def run_seed(self, words, kind, code):
+        return self.result(f"fuzz 'exec:{self.COMMITS} {words}' --kind {kind} --seed 1 --jobs 1 {FIND_ONLY}", code)
 
     def test_the_hundredth_commit(self):
         self.run_seed("", self.GENERATIONS, 0)

@@ -21,8 +21,8 @@
 #include "harness/formats/history/history_file.h"
 #include "harness/report/calls/power_loss_table.h"
 #include "harness/support/files/files.h"
-#include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/long_fault.h"
+#include "harness/workload/table/targets.h"
 
 namespace causalcheck {
 namespace {
@@ -143,7 +143,7 @@ Attempt<void> look_at(const CampaignOptions& options, FoundViolation& found) {
   const bool alone = replayed->at_once || replayed->by_chance || found.command_replays.fails > 0;
   if (alone || replayed->has_no_past || found.seed == options.first_seed || options.stopped())
     return {};
-  if (aim_of(found.seed)) return {};  // no range of seeds leads up to it
+  if (target_of(found.seed)) return {};  // no range of seeds leads up to it
   if (found.plan_run && replayed->can_lag) {
     const Attempt<bool> lagged = comes_back_with_lag(options, found);
     if (!lagged) return lagged.error();

@@ -151,6 +151,7 @@ void add_shard(MergedCampaign& merged, std::vector<const ShardFile*> tries) {
   if (all.summary.runs == 0) all.declared = best.declared;
   all.summary.merge(summary);
   all.elapsed = std::max(all.elapsed, best.elapsed);
+  for (const auto& [kind, time] : best.time_by_kind) all.time_by_kind[kind] += time;
   add_known(all.known, best.known);
   merged.shards.push_back(end_of(*tries.front(), tries.size()));
   all.unknown_folders.insert(all.unknown_folders.end(), best.unknown_folders.begin(),

@@ -29,7 +29,7 @@ using StoredMembers = boost::describe::describe_members<T, boost::describe::mod_
                 "add the new member to this list")
 
 CAUSALCHECK_STORED(PlanOptions, 10, backend, clients, topics, events, pipeline, faults, workload,
-                   deletes, environment, strategy, variety, file_system, long_faults);
+                   deletes, environment, strategy, variety, file_system, long_faults, kind);
 CAUSALCHECK_STORED(Variety, 0, keys, sizes, values, bursts, events, keys_apart, converges);
 CAUSALCHECK_STORED(LongFaultOptions, 0, one_in, asked, kinds, failover_ms, cuts_links, stops_all,
                    checks_replicas, in_sequence, nodes);
@@ -52,13 +52,15 @@ CAUSALCHECK_STORED(Counts, 14, operations, publishes, observes, foreign_observes
                    info, fail);
 CAUSALCHECK_STORED(GuaranteeTally, 7, runs_judged, runs_could_fail, runs_broken, judged, broken,
                    claimed, why_not, named, runs_known, runs_undecided);
+CAUSALCHECK_STORED(KindTally, 0, runs, calls, shortened);
 CAUSALCHECK_STORED(StrategyTally, 2, runs, broke);
 CAUSALCHECK_STORED(HoldTally, 5, runs, metrics, stalled, runs_stalled, first_stall);
 CAUSALCHECK_STORED(CampaignSummary, 19, runs, held, broke, vacuous, contaminated, cut_off,
                    first_problem, events, switches_inside, runs_with_switches, steps, virtual_time,
                    compared, counts, guarantees, strategies, holds, faults, latencies, calls,
                    clients, interleaves, overlaps_inside, reach, max_error_ppm, engine_faults,
-                   doubled_by_moves, values, long_faults, coverage, aimed_runs, ran_out_of_time);
+                   doubled_by_moves, values, long_faults, coverage, aimed_runs, ran_out_of_time,
+                   kinds, drawn_less);
 CAUSALCHECK_STORED(CampaignVerdict, 2, verdict, why);
 CAUSALCHECK_STORED(HoldMetrics, 9, delivered, held, dropped, refused, given_up, duplicates,
                    retransmitted, depth_max, age_max);
@@ -91,7 +93,7 @@ CAUSALCHECK_STORED(FoundViolation, 28, seed, plan_events, run, strategy, guarant
                    test_file, cause, kind, went_down, has_hung, headline, thrown_at, report);
 CAUSALCHECK_STORED(CampaignResult, 13, summary, verdict, found, examples, known, failure,
                    failed_seed, problems, interrupted, overdue, elapsed, declared, seeds_done,
-                   position, unknown_folders, errors, time_needed);
+                   position, unknown_folders, errors, time_needed, time_by_kind);
 CAUSALCHECK_STORED(CampaignProgress, 7, runs, events, broke, faults, elapsed, left, stage);
 CAUSALCHECK_STORED(CorpusReplay, 5, path, outcome, fingerprint, text, is_known, backend);
 CAUSALCHECK_STORED(SkippedEntry, 0, path, backend);

@@ -15,9 +15,8 @@
 
 #include "harness/store/takes_turns.h"
 #include "harness/support/text/words.h"
-#include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/fault_kind.h"
-#include "harness/workload/table/run_kinds.h"
+#include "harness/workload/table/targets.h"
 
 namespace causalcheck {
 namespace {
@@ -41,6 +40,7 @@ class ThreadShares {
       : plain(options), turns(options) {
     turns.make_backend = std::move(make_in_turns);
     turns.plan.environment[kThreadsVariable] = kThreadsInTurns;
+    turns.plan.kind = to_string(KindOfRun::kCascade);
     turns.tries_again = true;  // which traces the steps of the shrunk run
     // A campaign's first seed runs in turns.
     turns.again.seed = [options](std::uint64_t seed) { return again_command(options, seed); };
@@ -54,7 +54,7 @@ class ThreadShares {
   }
 
   [[nodiscard]] bool takes_turns(std::uint64_t seed) const {
-    if (has_only_other_faults() || !why_lost().empty() || has_script(seed)) return false;
+    if (has_only_other_faults() || !why_lost().empty()) return false;
     const std::uint32_t plain_quarters = has_other_faults() ? kQuarters - 1 : 1;
     const std::uint32_t turn_quarters = kQuarters - plain_quarters;
     const bool is_late = plain.time && std::chrono::steady_clock::now() - began_ >
@@ -66,12 +66,6 @@ class ThreadShares {
     if (block < 2) return true;
     const std::uint64_t place = (seed - plain.first_seed) / plain.shards % block;
     return place < block - std::max<std::uint64_t>(block * plain_quarters / kQuarters, 1);
-  }
-
-  /// Such seeds need plain threads, and come on top of their share.
-  [[nodiscard]] bool has_script(std::uint64_t seed) const {
-    if (aim_of(seed)) return true;
-    return kind_of_run(plain.plan, {.seed = seed}, {.is_in_folder = true}) != KindOfRun::kCascade;
   }
 
   /// True the first time.
@@ -134,7 +128,8 @@ class SharingWorker final : public Worker {
       : shares_(shares), make_(std::move(make)), plain_(make_(shares.plain, std::move(backend))) {}
 
   [[nodiscard]] BackendDeclaration declared() const override { return current_->declared(); }
-  [[nodiscard]] AimSupport aim_support() const override { return plain_->aim_support(); }
+  [[nodiscard]] PlannedWorker planned() override { return plain_->planned(); }
+  [[nodiscard]] std::string kind() const override { return current_->kind(); }
   void attach(const std::string& name, WatchList& watches) override {
     name_ = name;
     watches_ = &watches;
@@ -147,7 +142,8 @@ class SharingWorker final : public Worker {
 
   bool select(std::uint64_t seed) override {
     seed_ = seed;
-    current_ = shares_.takes_turns(seed) && start_turns() ? turns_.get() : plain_.get();
+    current_ =
+        !has_script() && shares_.takes_turns(seed) && start_turns() ? turns_.get() : plain_.get();
     return current_->select(seed);
   }
   // The corpus sets the environment of an entry that ran in turns, and so gets another worker.
@@ -166,7 +162,7 @@ class SharingWorker final : public Worker {
       result = plain_->run();
     }
     ++(current_ == turns_.get() ? shares_.turn_runs : shares_.plain_runs);
-    if (current_ == plain_.get() && shares_.has_script(seed_)) ++shares_.script_runs;
+    if (current_ == plain_.get() && has_script()) ++shares_.script_runs;
     return result;
   }
   Attempt<bool> has_more(Verdict verdict) override { return current_->has_more(verdict); }
@@ -213,6 +209,13 @@ class SharingWorker final : public Worker {
   }
 
  private:
+  /// Such seeds need plain threads, and come on top of their share.
+  [[nodiscard]] bool has_script() const {
+    const KindDeck* const deck = plain_->planned().deck;
+    return target_of(seed_) || (deck != nullptr && (deck->cards().empty() ||
+                                                    deck->kind_of(seed_) != KindOfRun::kCascade));
+  }
+
   bool start_turns() {
     if (turns_ != nullptr) return true;
     Result<std::unique_ptr<Backend>> backend = shares_.turns.make_backend();
@@ -278,6 +281,7 @@ class SeededSubject final : public BackendSubject {
   }
 
   void conclude(CampaignResult& result) override {
+    BackendSubject::conclude(result);
     if (!shares_) return;
     std::string& limit = result.declared.limit;
     limit += (limit.empty() ? "" : "; ") + shares_->text(result.summary.runs);

@@ -379,6 +379,12 @@ void add_fuzz_flags(CLI::App* command, FuzzArguments* a) {
           "and other backends vary nothing")
       ->type_name("LIST");
   command
+      ->add_option(
+          "--kind", a->kind,
+          "Make only runs of this kind, such as soak or crash-images. --verbose counts the "
+          "kinds that a store gets; see docs/reference/budget.md")
+      ->type_name("NAME");
+  command
       ->add_option("--pipeline", a->pipeline,
                    "Maximum writes in flight per client, if the backend supports it")
       ->capture_default_str();

@@ -11,6 +11,7 @@
 #include "harness/report/html_report.h"
 #include "harness/report/summary/broken_text.h"
 #include "harness/report/summary/coverage_text.h"
+#include "harness/report/summary/kind_text.h"
 #include "harness/report/summary/summary_text.h"
 #include "harness/report/summary/workload_notes.h"
 #include "harness/run/inconclusive.h"
@@ -479,7 +480,7 @@ std::string campaign_to_text(const CampaignOptions& options, const CampaignResul
     const bool has_stopped = options.on_violation == OnViolation::kStop && !result.interrupted &&
                              result.found.front().plan.program.empty();
     if (has_stopped) text.insert(text.size() - 1, "; --keep-going looks for other failures");
-    return text + long_fault_line(s) + documented_lines(result) +
+    return text + long_fault_line(s) + drawn_less_line(s) + documented_lines(result) +
            known_lines(result, options.known_file) + std::string(more_rows) + problem_lines(result);
   }
   for (const auto* const findings : {&result.found, &result.errors}) {
@@ -504,6 +505,8 @@ std::string campaign_to_text(const CampaignOptions& options, const CampaignResul
     text += options.subject_kind == SubjectKind::kSyncEngine ? engine_lines(s)
                                                              : statistics_lines(s, threads);
   }
+  if (verbose) text += kind_lines(result);
+  text += drawn_less_line(s);
   if (!result.declared.limit.empty()) {
     text += fmt::format("  limit                {}\n", result.declared.limit);
   }

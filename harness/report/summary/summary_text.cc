@@ -11,6 +11,7 @@
 #include "harness/campaign/gaps.h"
 #include "harness/campaign/levels/level_ladder.h"
 #include "harness/report/summary/coverage_text.h"
+#include "harness/report/summary/kind_text.h"
 #include "harness/run/burst.h"
 #include "harness/run/record/shaped_value.h"
 #include "harness/support/text/shell_word.h"
@@ -185,6 +186,7 @@ std::vector<Untested> not_tested(const CampaignSummary& summary) {
   add_untested_faults(summary, all);
   add_refused_values(summary.values, all);
   add_untested_workload(summary, all);
+  add_untested_kinds(summary, all);
   add_unmet_pairs(summary.coverage, all);
   if (summary.overlaps_inside == 0) {
     all.push_back({"overlapping-calls",
@@ -241,7 +243,7 @@ std::string point_lines(const CampaignSummary& summary) {
 }
 
 std::string small_programs_line(const CampaignSummary& summary) {
-  const std::uint64_t programs = attempts_at({Aim::Goal::kSmallProgram}, summary);
+  const std::uint64_t programs = attempts_at({KindOfRun::kSmallProgram}, summary);
   if (programs == 0) return {};
   return fmt::format("  {:<20} {}, which held calls at {} of the {} that they reached\n",
                      "small programs", grouped(programs), points_in(summary.coverage.points_held),
@@ -303,7 +305,8 @@ std::string level_lines(const CampaignSummary& summary) {
 std::string checked_text(const CampaignSummary& summary) {
   return fmt::format("holds in {}, {}\n", counted(summary.runs, "run"),
                      counted(summary.events, "event")) +
-         checked_lines(summary) + level_lines(summary) + not_tested_lines(summary);
+         checked_lines(summary) + drawn_less_line(summary) + level_lines(summary) +
+         not_tested_lines(summary);
 }
 
 std::string rate_text(std::uint32_t ppm) { return fmt::format("{}%", ppm / 10'000.0); }

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "harness/shrink/causes/repeated_failures.h"
 #include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
@@ -46,8 +47,11 @@ class KnownCauses {
   /// `drawn` is the script from which `failing` was reduced.
   std::optional<std::string> learn(Plan failing, const CallScript& drawn,
                                    const std::function<bool(const Plan&)>& fails);
-  /// Takes one feature of each avoided cause out of `plan`, if that has them all.
+  /// Takes one feature of each avoided cause out of `plan`, if that has them all. It may also
+  /// lose the keys that `repeated` suspects.
   void avoid(Plan& plan);
+
+  [[nodiscard]] RepeatedFailures& repeated() { return repeated_; }
 
  private:
   /// How many runs avoid a cause, of those with all its features.
@@ -58,6 +62,7 @@ class KnownCauses {
   using PauseBySize = std::array<Pause, 3>;  // of runs with few keys, with more, and of lives
 
   const Avoids avoids_;
+  RepeatedFailures repeated_{};
   std::mutex mutex_{};
   std::map<std::vector<ScriptFeature>, PauseBySize> causes_{};
 };

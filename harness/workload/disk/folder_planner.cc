@@ -12,6 +12,7 @@
 #include "checker/model/table_offer.h"
 #include "harness/store/parsed_offers.h"
 #include "harness/workload/plan/script_rules.h"
+#include "harness/workload/plan/seed_turns.h"
 #include "harness/workload/table/life_draws.h"
 #include "harness/workload/table/plain_calls.h"
 #include "harness/workload/table/tour_draws.h"
@@ -24,16 +25,16 @@ constexpr std::chrono::seconds kImagesTime{1};
 // With a number of runs, what a seed finds should not depend on the load of the machine. So this
 // many images are read even if they take ten times as long.
 constexpr std::size_t kImagesLeast = 100;
-constexpr Time kRoundsTimeMax = std::chrono::seconds(4);
-constexpr std::chrono::seconds kEarlyLifeTime{3};
+// Of one survey. The next one has other calls, and so other sites.
+constexpr Time kSweepTime = std::chrono::seconds(2);
 constexpr std::chrono::seconds kLifeTime{15};
 // By the scale of a life: the least budget of a campaign that has such lives.
 constexpr std::array<Time, kLifeScaleMax + 1> kBudgetOfScale{
     Time(), std::chrono::seconds(8), std::chrono::minutes(1), std::chrono::minutes(10)};
 constexpr std::size_t kContinuationsMax = 2;
 constexpr std::size_t kLossesAfterKillsMax = 3;
-// The first round of one in so many seeds takes its images from an old store.
-constexpr std::uint64_t kSeedsPerOldStore = 12;
+// One in so many seeds takes its images from an old store.
+constexpr std::uint64_t kSeedsPerOldStore = 3;
 constexpr std::size_t kKeysOfAnOldStore = 500;
 // A survey is worth at least so many runs. With a number of runs, it gets no more.
 constexpr std::uint32_t kRunsOfASurvey = 6;
@@ -63,8 +64,10 @@ std::string without_digits(std::string text) {
   return text;
 }
 
-bool has_old_store(const PlanOptions& options, std::uint64_t seed) {
-  return seed % kSeedsPerOldStore == 8 && options.variety.value_or(Variety{}).events;
+bool has_old_store(const PlanOptions& options, const Plan& plan) {
+  return kind_of(plan) == KindOfRun::kCrashImages &&
+         one_seed_in(kSeedsPerOldStore, plan.seed, 900) &&
+         options.variety.value_or(Variety{}).events;
 }
 
 /// Makes `plan` one that runs `script`, and arms `faults`.
@@ -136,21 +139,6 @@ void keep_images_of_tour(const std::vector<ImageCase>& cases, const CallScript& 
   std::stable_partition(images.begin(), images.end(), is_between);
 }
 
-// The few random scripts of a short campaign may never let a rare verb change anything, or many
-// keys.
-std::vector<Aim> tours_of(const ApiMenu& menu, const Variety& variety) {
-  using enum Aim::Goal;
-  std::vector<Aim> tours;
-  const auto writes = [](const Invocation& method) { return row_of(method.verb).writes; };
-  if (std::ranges::count_if(menu.methods, writes) > 2 || menu_has(menu, ApiVerb::kMaintain)) {
-    tours.push_back({kMap});
-    if (menu_has(menu, ApiVerb::kIncrement)) tours.push_back({kCounters});
-  }
-  const std::size_t range_deletes = variety.keys ? range_deletes_of(menu).size() : 0;
-  for (std::uint32_t i = 0; i < range_deletes; ++i) tours.push_back({kRangeDelete, {}, i});
-  return tours;
-}
-
 /// Most sites are in the maintenance, so a survey calls each way of it after its writes.
 void add_maintenance(const ApiMenu& menu, CallScript& script) {
   for (const Invocation& method : menu.methods) {
@@ -182,66 +170,51 @@ Result<FlawedCase> worst_case(const std::vector<ImageCase>& cases,
 
 }  // namespace
 
-KindOfRun FolderPlanner::kind_of(const PlanOptions& options, std::uint64_t seed) const {
-  const bool takes_strings = table_.api == nullptr || offer_of(table_.api).takes_cascade;
-  return kind_of_run(
-      options, {.seed = seed},
-      {.is_in_folder = true, .takes_strings = takes_strings, .is_table = table_.api != nullptr});
-}
-
-bool FolderPlanner::skips_seed(const PlanOptions& options, std::uint64_t seed, Time budget) const {
-  if (rounds_ != Rounds::kShareOfTime) return false;
-  const KindOfRun kind = kind_of(options, seed);
+bool FolderPlanner::is_too_large(const PlanOptions& options, const Plan& plan, Time time) const {
+  if (budget_ != Budget::kTime) return false;
   // Aging cannot end early, so a slow store needs a long campaign for it.
-  if (kind == KindOfRun::kCrashImages && has_old_store(options, seed))
-    return recorded_call_ * static_cast<int>(kAgingCallsMax) > budget / 2;
-  if (kind != KindOfRun::kLife) return false;
-  // Lives get half of the time, or a third beside crash images. The rare large ones may overdraw.
-  const bool has_images = !(faults_of(options.faults) & kWithImages).empty();
-  const std::uint32_t scale = life_scale_of(seed);
-  const int sixths = (has_images ? 2 : 3) + (scale > 1 ? 1 : 0);
-  return budget < kBudgetOfScale.at(scale) ||
-         6 * lived_for_ > sixths * (std::chrono::steady_clock::now() - campaign_began_);
+  if (has_old_store(options, plan))
+    return recorded_call_ * static_cast<int>(kAgingCallsMax) > time / 2;
+  return kind_of(plan) == KindOfRun::kLife && time < kBudgetOfScale.at(life_scale_of(plan.seed));
 }
 
 bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
   const bool has_broken = stage_ == Stage::kConfirms || stage_ == Stage::kForces;
   if (has_broken && !suspect_refusal_.empty()) known_refusals_.insert(suspect_refusal_);
   stage_ = Stage::kDone;
-  const auto now = std::chrono::steady_clock::now();
-  if (rounds_end_ > now) time_left_ = std::exchange(rounds_end_, now) - now;
-  const KindOfRun kind = kind_of(options, plan.seed);
-  if (kind == KindOfRun::kCascade || kind == KindOfRun::kScript || is_at_scale(kind)) return false;
-  choose_menu(options, kind, plan);
+  tour_.reset();
+  const std::optional<KindOfRun> kind = kind_of(plan);
+  if (kind != KindOfRun::kCrashImages && kind != KindOfRun::kIoErrors && kind != KindOfRun::kLife)
+    return false;
+  choose_menu(options, plan);
   kinds_ = faults_of(options.faults) & kWithImages;
   if (kind == KindOfRun::kCrashImages) {
-    // Images get half of the time, or a quarter if other faults are injected too.
-    const Time share = std::exchange(time_left_, {}) +
-                       (now - rounds_end_) / (kinds_ == faults_of(options.faults) ? 1 : 3);
-    rounds_end_ =
-        now + (rounds_ == Rounds::kAll ? 2 * kRoundsTimeMax : std::min(share, kRoundsTimeMax));
-    if (rounds_ == Rounds::kOne || !options.variety.value_or(Variety{}).events) rounds_end_ = now;
-    round_ = {};
     plain_menu_.pools.keys_max = kKeysOfAPlainImage;
-    return begin_round(plan);
+    if (begin_round(plan)) return true;
+    plan.kind.clear();
+    return false;
   }
-  const FaultSet of_errors = (kinds_ & kCuts) | FaultSet{FaultKind::kIoError};
-  draw_run(kind, kind == KindOfRun::kLife ? faults_of(plan.faults) & kFaultsOfFolder : of_errors,
-           plan);
-  if (kind == KindOfRun::kIoErrors && !is_plain()) stage_ = Stage::kErrors;
-  if (kind != KindOfRun::kLife) return true;
+  if (kind == KindOfRun::kIoErrors) {
+    draw_script(faults_of(options.faults) & (kCuts | FaultSet{FaultKind::kIoError}), plan);
+    if (!is_plain()) stage_ = Stage::kErrors;
+    return true;
+  }
+  draw_script(faults_of(plan.faults) & kFaultsOfFolder, plan);
   stage_ = Stage::kLives;
   may_end_at_ = places_to_end(plan.script);
   scale_ = life_scale_of(plan.seed);
   return true;
 }
 
-void FolderPlanner::choose_menu(const PlanOptions& options, KindOfRun kind, Plan& plan) {
+void FolderPlanner::choose_menu(const PlanOptions& options, Plan& plan) {
   options_ = options;
   // The images of a table are read in stretches.
   if (offer_of(table_.api).takes_stretches) {
-    const bool is_old = kind == KindOfRun::kCrashImages && has_old_store(options, plan.seed);
-    menu_ = &table_.planner->draw_menu(options, plan, is_old ? KindOfRun::kLife : kind);
+    // An old store gets the options of a long life.
+    Plan like = plan;
+    if (has_old_store(options, plan)) like.kind = to_string(KindOfRun::kLife);
+    menu_ = &table_.planner->draw_menu(options, like);
+    plan.options = like.options;
     return;
   }
   plain_menu_ = plain_menu(has_deletes_ && options.deletes, disk_.disk_traits().maintains);
@@ -249,23 +222,23 @@ void FolderPlanner::choose_menu(const PlanOptions& options, KindOfRun kind, Plan
   if (options_.variety) options_.variety->values = false;  // plain checks need unique values
 }
 
-void FolderPlanner::draw_run(KindOfRun kind, FaultSet faults, Plan& plan) {
+void FolderPlanner::draw_script(FaultSet faults, Plan& plan) {
+  const bool is_life = kind_of(plan) == KindOfRun::kLife;
   ShapeDraws draws(split_mix(plan.seed) + 12);
   plan.faults = names_of(faults);
-  draw_api_script(options_, *menu_, plan, kind);
-  if (kind != KindOfRun::kLife) lengthen_values(menu_->pools, draws, plan.script);
+  draw_api_script(options_, *menu_, plan);
+  if (!is_life) lengthen_values(menu_->pools, draws, plan.script);
   if (!is_plain()) {
     if (table_.causes != nullptr) table_.causes->avoid(plan);
     return;
   }
-  const auto values =
-      kind == KindOfRun::kLife ? LoweredValues::kBySize : LoweredValues::kSpelledOut;
+  const auto values = is_life ? LoweredValues::kBySize : LoweredValues::kSpelledOut;
   plan.store = StoreNeed::kUnstated;
   use_script(with_final_reads(lowered(plan.script, values)), {}, plan);
 }
 
 FaultSet FolderPlanner::kinds_of_round() const {
-  return script_.only_reads() && !round_.tour ? kinds_ : kinds_ & kCuts;
+  return script_.only_reads() && !tour_ ? kinds_ : kinds_ & kCuts;
 }
 
 // A run of watches, for instance, may have too few writes.
@@ -273,13 +246,16 @@ bool FolderPlanner::draw_image_script(const Plan& plan, std::uint32_t length, Sh
   constexpr int kScriptsTried = 8;
   for (int i = 0; i < kScriptsTried; ++i) {
     Plan calm{.seed = draws.below(UINT32_MAX), .clients = 1};
-    if (round_.tour) calm.seed = aimed_seed(*round_.tour, calm.seed);
+    if (tour_) {
+      calm.kind = to_string(tour_->kind);
+      calm.turn = tour_->turn;
+    }
     calm.options = plan.options;
     draw_api_script(options_, *menu_, calm);
     if (stage_ == Stage::kSweeps) add_maintenance(*menu_, calm.script);
     if (table_.causes != nullptr) table_.causes->avoid(calm);
     script_ = image_script_of(calm.script, *menu_, length, draws);
-    if (round_.tour && round_.tour->goal == Aim::Goal::kRangeDelete)
+    if (tour_ && tour_->kind == KindOfRun::kRangeTour)
       script_.aging_calls = end_of_last(script_.calls, is_put);
     const bool is_whole = !script_.calls.empty() && !script_.reads.empty();
     const bool has_faults = stage_ == Stage::kSweeps || !kinds_of_round().empty();
@@ -289,8 +265,8 @@ bool FolderPlanner::draw_image_script(const Plan& plan, std::uint32_t length, Sh
 }
 
 bool FolderPlanner::draw_old_store(const Plan& plan, ShapeDraws& draws) {
-  if (!round_.is_first() || is_plain() || !has_old_store(options_, plan.seed) ||
-      !menu_has(*menu_, ApiVerb::kPut) || !menu_has(*menu_, ApiVerb::kGet)) {
+  if (tour_ || is_plain() || !has_old_store(options_, plan) || !menu_has(*menu_, ApiVerb::kPut) ||
+      !menu_has(*menu_, ApiVerb::kGet)) {
     return false;
   }
   ApiMenu smaller = *menu_;
@@ -299,7 +275,8 @@ bool FolderPlanner::draw_old_store(const Plan& plan, ShapeDraws& draws) {
   Plan life{.seed = draws.below(UINT32_MAX), .clients = 1};
   life.faults = names_of({FaultKind::kCrash});
   life.options = plan.options;
-  draw_api_script(options_, smaller, life, KindOfRun::kLife);
+  life.kind = to_string(KindOfRun::kLife);
+  draw_api_script(options_, smaller, life);
   if (table_.causes != nullptr) table_.causes->avoid(life);
   script_ = image_script_of_life(life.script, smaller, draws.one_of<3>({4, 10, 24}), draws);
   return !script_.reads.empty() && life.options == plan.options;
@@ -310,8 +287,8 @@ std::uint32_t FolderPlanner::draw_length(ShapeDraws& draws) const {
 }
 
 bool FolderPlanner::begin_round(Plan& plan) {
-  ShapeDraws draws(split_mix(plan.seed) + 12 + (round_.number << 8U));
-  const std::uint32_t length = round_.tour ? kAgingCallsMax : draw_length(draws);
+  ShapeDraws draws(split_mix(plan.seed) + 12);
+  const std::uint32_t length = tour_ ? kAgingCallsMax : draw_length(draws);
   FaultSet armed = kinds_;
   if (!draw_old_store(plan, draws) && !draw_image_script(plan, length, draws)) return false;
   if (is_plain()) {
@@ -327,35 +304,39 @@ bool FolderPlanner::begin_round(Plan& plan) {
   return true;
 }
 
-std::optional<Aim> FolderPlanner::next_tour() const {
+// The few random scripts of a short campaign may never let a rare verb change anything, or many
+// keys.
+std::optional<FolderPlanner::Tour> FolderPlanner::next_tour() const {
   if (is_plain() || (kinds_ & kCuts).empty()) return std::nullopt;
-  const std::vector<Aim> tours = tours_of(*menu_, options_.variety.value_or(Variety{}));
+  std::vector<Tour> tours;
+  const auto writes = [](const Invocation& method) { return row_of(method.verb).writes; };
+  if (std::ranges::count_if(menu_->methods, writes) > 2 || menu_has(*menu_, ApiVerb::kMaintain)) {
+    tours.push_back({KindOfRun::kTour});
+    if (menu_has(*menu_, ApiVerb::kIncrement)) tours.push_back({KindOfRun::kCounterTour});
+  }
+  for (std::uint32_t i = 0; i < range_deletes_of(*menu_).size(); ++i)
+    tours.push_back({KindOfRun::kRangeTour, i});
   return tours_begun_ < tours.size() ? std::optional(tours[tours_begun_]) : std::nullopt;
 }
 
 bool FolderPlanner::begin_tour(Plan& plan) {
-  const std::optional<Aim> tour = next_tour();
-  if (!tour) return false;
-  round_.tour = tour;
+  tour_ = next_tour();
+  if (!tour_) return false;
   ++tours_begun_;
   return begin_round(plan);
 }
 
-// Sweeps get half of the time, or a quarter beside crash images.
 bool FolderPlanner::has_room_for_sweep() const {
-  if (rounds_ == Rounds::kShareOfTime) {
-    return (kinds_.empty() ? 2 : 4) * swept_for_ <
-           std::chrono::steady_clock::now() - campaign_began_;
-  }
+  if (budget_ == Budget::kTime) return swept_for_ < kSweepTime && !pace_.is_seed_over();
   return sweep_.fewest_tries() < kTriesOfASite &&
-         (rounds_ == Rounds::kOne ? sweep_runs_ == 0 : swept_for_ < 2 * kRoundsTimeMax);
+         (budget_ == Budget::kCount ? sweep_runs_ == 0 : swept_for_ < 4 * kSweepTime);
 }
 
 bool FolderPlanner::begin_sweep(Plan& plan) {
   sweep_runs_ = 0;
+  swept_for_ = {};
   if (!has_room_for_sweep()) return false;
   ShapeDraws draws(split_mix(plan.seed) + 13);
-  round_ = {};
   stage_ = Stage::kSweeps;
   if (!draw_image_script(plan, draw_length(draws), draws)) {
     stage_ = Stage::kDone;
@@ -379,47 +360,42 @@ bool FolderPlanner::go_on_with_sweep(Plan& plan) {
 }
 
 void FolderPlanner::begin_run(const Plan& plan) {
-  began_ = std::chrono::steady_clock::now();
+  began_ = pace_.work();
   if (stage_ == Stage::kRecords)
-    disk_.record_images(kinds_of_round(), plan.seed + (round_.number << 32U), script_.aging_calls);
+    disk_.record_images(kinds_of_round(), plan.seed, script_.aging_calls);
   if (stage_ == Stage::kForces) disk_.force_image(suspect_);
 }
 
-bool FolderPlanner::skips_call(std::size_t place, bool is_late) {
+bool FolderPlanner::skips_call(std::size_t place) {
   if (stage_ != Stage::kLives || place >= may_end_at_.size()) return false;
   // A few seeds must not take minutes because one of them has a large life.
   Time limit = kLifeTime;
-  if (rounds_ != Rounds::kOne) limit = std::max(limit, kBudgetOfScale.at(scale_) / 4);
-  // Early in a campaign, a long run would delay what short ones find at once.
-  if (rounds_ == Rounds::kShareOfTime)
-    limit = std::clamp<Time>(began_ - campaign_began_, kEarlyLifeTime, limit);
-  const bool is_over = is_late || std::chrono::steady_clock::now() - began_ > limit;
+  if (budget_ != Budget::kCount) limit = std::max(limit, kBudgetOfScale.at(scale_) / 4);
+  const bool is_over = pace_.work() - began_ > limit || pace_.is_seed_over();
   if (!skipped_from_ && is_over && may_end_at_[place]) skipped_from_ = place;
   return skipped_from_ && place >= *skipped_from_;
 }
 
-void FolderPlanner::end_run(Plan& plan) {
+bool FolderPlanner::end_run(Plan& plan) {
   if (stage_ == Stage::kRecords) {
     // Starting the store and taking the images count too, so the least of all runs is the best
     // guess.
-    const Time each = (std::chrono::steady_clock::now() - began_) / std::ssize(plan.script);
+    const Time each = (pace_.work() - began_) / std::ssize(plan.script);
     recorded_call_ = recorded_call_ == Time() ? each : std::min(recorded_call_, each);
   }
   if (stage_ == Stage::kSweeps) {
     sweep_.note_run(disk_.take_file_calls());
-    swept_for_ += std::chrono::steady_clock::now() - began_;
+    swept_for_ += pace_.work() - began_;
   }
-  if (stage_ == Stage::kLives) {
-    stage_ = Stage::kDone;
-    lived_for_ += std::chrono::steady_clock::now() - began_;
-  }
+  if (stage_ == Stage::kLives) stage_ = Stage::kDone;
   const std::optional<std::size_t> first = std::exchange(skipped_from_, std::nullopt);
-  if (!first) return;
+  if (!first) return false;
   const auto at = [&](std::size_t place) {
     return plan.script.begin() + static_cast<std::ptrdiff_t>(place);
   };
   const auto end = at(may_end_at_.size());
   plan.script.erase(std::remove_if(at(*first), end, std::mem_fn(&ScriptEntry::is_call)), end);
+  return true;
 }
 
 Attempt<bool> FolderPlanner::go_on(Plan& plan, const History& history,
@@ -452,13 +428,7 @@ Attempt<bool> FolderPlanner::go_on(Plan& plan, const History& history,
 }
 
 bool FolderPlanner::take_next_run(Plan& plan) {
-  if (continuations_.empty()) {
-    const auto now = std::chrono::steady_clock::now();
-    rounds_end_ = std::max(rounds_end_, now);
-    if (round_.tour || now == rounds_end_ || cases_.empty()) return begin_tour(plan);
-    ++round_.number;
-    return begin_round(plan);
-  }
+  if (continuations_.empty()) return begin_tour(plan);
   use_script(std::move(continuations_.back()), {}, plan);
   continuations_.pop_back();
   stage_ = Stage::kContinues;
@@ -470,19 +440,17 @@ Result<std::optional<std::size_t>> FolderPlanner::find_suspect(
   ImageJudge judge(script_, history, table_.api, disk_.disk_traits().detects_corruption);
   std::optional<std::size_t> suspect;
   ImageFlaw worst = ImageFlaw::kNone;
-  const auto began = std::chrono::steady_clock::now();
+  const Time began = pace_.work();
   std::size_t images_read = 0;
   bool may_be_closed = false;
-  std::vector<std::size_t> sound;  // the cases of the first round whose images have opened
+  std::vector<std::size_t> sound;  // the cases whose images have opened
   auto images = cases_by_image(cases_, script_.calls.size(), plan.seed);
-  if (round_.tour) keep_images_of_tour(cases_, script_.calls, images);
+  if (tour_) keep_images_of_tour(cases_, script_.calls, images);
   for (const auto& cases : images) {
     const bool is_owed =
-        ((round_.tour || rounds_ != Rounds::kShareOfTime) && images_read++ < kImagesLeast) ||
-        lacks_images();
-    const auto until = began + (is_owed ? 10 : 1) * kImagesTime;
-    if (worst == ImageFlaw::kFailure || is_stopped() || std::chrono::steady_clock::now() > until)
-      break;
+        ((tour_ || budget_ != Budget::kTime) && images_read++ < kImagesLeast) || lacks_images();
+    const Time until = began + (is_owed ? 10 : 1) * kImagesTime;
+    if (worst == ImageFlaw::kFailure || is_stopped() || pace_.work() > until) break;
     const std::size_t image = cases_[cases.front()].image;
     const auto is_damaged = [&](std::size_t i) { return cases_[i].kind == FaultKind::kCorruption; };
     const auto reads =
@@ -511,10 +479,9 @@ Result<std::optional<std::size_t>> FolderPlanner::find_suspect(
     if (lacks_images()) --images_required_;
     const bool is_torn =
         std::ranges::all_of(cases, [&](std::size_t i) { return cases_[i].may_be_torn; });
-    if (round_.is_first() && is_torn && refusal.empty() &&
-        continuations_.size() < kContinuationsMax)
+    if (!tour_ && is_torn && refusal.empty() && continuations_.size() < kContinuationsMax)
       continuations_.push_back(script_.continued_after(cases_[cases.front()]));
-    if (round_.is_first() && refusal.empty()) sound.insert(sound.end(), cases.begin(), cases.end());
+    if (!tour_ && refusal.empty()) sound.insert(sound.end(), cases.begin(), cases.end());
   }
   add_power_losses_after_kills(sound, plan.seed,
                                is_claimed(history.declared, Guarantee::kRealTime));

@@ -1,12 +1,12 @@
 #pragma once
 
-#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "harness/faults/disk_faults.h"
@@ -16,10 +16,9 @@
 #include "harness/support/refusal.h"
 #include "harness/workload/disk/error_sweep.h"
 #include "harness/workload/disk/image_judge.h"
-#include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/plan.h"
 #include "harness/workload/survey/api_survey.h"
-#include "harness/workload/table/run_kinds.h"
+#include "harness/workload/table/kind_table.h"
 
 namespace causalcheck {
 
@@ -33,11 +32,17 @@ namespace causalcheck {
 /// follows it.
 class FolderPlanner {
  public:
-  /// How many recorded runs a seed has.
-  enum class Rounds : std::uint8_t {
-    kOne,
-    kShareOfTime,  // as many as fit into their share of the campaign's time
-    kAll,          // at least as many as any such campaign has made of this seed
+  /// What limits the runs of a seed.
+  enum class Budget : std::uint8_t {
+    kCount,
+    kTime,     // Pace::is_seed_over
+    kOneSeed,  // it goes at least as far as any campaign with a time has gone with this seed
+  };
+
+  /// The campaign's planner keeps the time.
+  struct Pace {
+    std::function<Time()> work{};
+    std::function<bool()> is_seed_over{};
   };
 
   /// What a table adds. The pointers outlive the planner.
@@ -48,23 +53,26 @@ class FolderPlanner {
   };
 
   /// `disk` outlives this object.
-  FolderPlanner(DiskFaults& disk, bool has_deletes, Rounds rounds, Table table)
-      : disk_(disk), has_deletes_(has_deletes), rounds_(rounds), table_(table) {}
+  FolderPlanner(DiskFaults& disk, bool has_deletes, Budget budget, Pace pace, Table table)
+      : disk_(disk),
+        has_deletes_(has_deletes),
+        budget_(budget),
+        pace_(std::move(pace)),
+        table_(table) {}
 
-  /// Whether a campaign with this `budget` leaves `seed` out: long lives have had their share of
-  /// its time, or this one is too large for it.
-  [[nodiscard]] bool skips_seed(const PlanOptions& options, std::uint64_t seed, Time budget) const;
-  /// Gives `plan`, which draw_plan made, a script. False if its seed is for another kind of run.
+  /// Whether a campaign with this `time` has no room for the old store that `plan` would make.
+  [[nodiscard]] bool is_too_large(const PlanOptions& options, const Plan& plan, Time time) const;
+  /// Gives `plan`, which has its kind, a script. False if that kind is none of these.
   [[nodiscard]] bool complete(const PlanOptions& options, Plan& plan);
   /// Whether that plan is one whose images are read.
   [[nodiscard]] bool records() const { return stage_ == Stage::kRecords; }
   /// Before each run of that plan.
   void begin_run(const Plan& plan);
-  /// As RunnerOptions::skips_call. A long life makes no more calls once it `is_late`, or has taken
-  /// long. Its last fault and its final reads remain.
-  [[nodiscard]] bool skips_call(std::size_t place, bool is_late);
-  /// After each run: takes the calls that were skipped out of `plan`.
-  void end_run(Plan& plan);
+  /// As RunnerOptions::skips_call. A long life makes no more calls once it has had its time. Its
+  /// last fault and its final reads remain.
+  [[nodiscard]] bool skips_call(std::size_t place);
+  /// After each run: takes the calls that were skipped out of `plan`. True if there were any.
+  bool end_run(Plan& plan);
   /// After a run that did not break: whether `plan` has become another one to run.
   /// Errors: an image could not be written, or the user's model failed.
   [[nodiscard]] Attempt<bool> go_on(Plan& plan, const History& history,
@@ -72,7 +80,7 @@ class FolderPlanner {
   /// So many images are read even if they take longer than their share of the time.
   void require_images(std::uint64_t count) { images_required_ = count; }
   /// During `go_on`: whether some of those, or the images of a tour, are still to be read.
-  [[nodiscard]] bool owes_images() const { return lacks_images() || round_.tour || next_tour(); }
+  [[nodiscard]] bool owes_images() const { return lacks_images() || tour_ || next_tour(); }
   /// Adds the images that were read and the sites that got errors since the last call.
   void add_news(FaultTallies& tallies, Coverage& coverage);
 
@@ -88,14 +96,11 @@ class FolderPlanner {
     kSweeps
   };
 
-  /// One recorded run of a seed.
-  struct Round {
-    std::uint64_t number = 0;
-    /// A tour calls each method of a family, and opens only some of the images within the calls.
-    std::optional<Aim> tour{};
-
-    /// Only that one may have an old store, and runs that go on from its images.
-    [[nodiscard]] bool is_first() const { return number == 0 && !tour; }
+  /// A recorded run that calls each method of a family, and opens only some of the images within
+  /// the calls. The tours follow the first recorded run of a job.
+  struct Tour {
+    KindOfRun kind{};
+    std::uint32_t turn = 0;
   };
 
   [[nodiscard]] Result<std::optional<std::size_t>> find_suspect(
@@ -103,13 +108,12 @@ class FolderPlanner {
   /// `reads_bind`: a value that was read may not vanish, so most runs need no write to show a loss.
   void add_power_losses_after_kills(const std::vector<std::size_t>& cases, std::uint64_t seed,
                                     bool reads_bind);
-  [[nodiscard]] KindOfRun kind_of(const PlanOptions& options, std::uint64_t seed) const;
   [[nodiscard]] bool lacks_images() const { return images_required_ > 0; }
   [[nodiscard]] bool is_plain() const { return menu_ == &plain_menu_; }
-  void choose_menu(const PlanOptions& options, KindOfRun kind, Plan& plan);
-  void draw_run(KindOfRun kind, FaultSet faults, Plan& plan);
+  void choose_menu(const PlanOptions& options, Plan& plan);
+  void draw_script(FaultSet faults, Plan& plan);
   [[nodiscard]] bool begin_round(Plan& plan);
-  [[nodiscard]] std::optional<Aim> next_tour() const;
+  [[nodiscard]] std::optional<Tour> next_tour() const;
   [[nodiscard]] bool begin_tour(Plan& plan);
   [[nodiscard]] bool draw_image_script(const Plan& plan, std::uint32_t length, ShapeDraws& draws);
   [[nodiscard]] bool draw_old_store(const Plan& plan, ShapeDraws& draws);
@@ -122,22 +126,18 @@ class FolderPlanner {
 
   DiskFaults& disk_;
   const bool has_deletes_;
-  const Rounds rounds_;
+  const Budget budget_;
+  const Pace pace_;
   const Table table_;
   ApiMenu plain_menu_{};
   PlanOptions options_{};
   const ApiMenu* menu_ = nullptr;  // of this seed
   ImageScript script_{};
-  Round round_{};
+  std::optional<Tour> tour_{};
   std::size_t tours_begun_ = 0;
-  /// Until then this seed has more rounds. The time since then was that of other seeds.
-  std::chrono::steady_clock::time_point rounds_end_ = std::chrono::steady_clock::now();
-  Time time_left_{};  // by a seed whose rounds ended with a failure
-  const std::chrono::steady_clock::time_point campaign_began_ = rounds_end_;
-  Time lived_for_{};      // in all long lives
   Time recorded_call_{};  // how long a call of a recorded run takes
   Stage stage_ = Stage::kDone;
-  std::chrono::steady_clock::time_point began_{};  // of the run
+  Time began_{};  // of the run
   std::optional<std::size_t> skipped_from_{};
   /// For each entry of a long life up to its last write, whether the calls from there on can go.
   std::vector<bool> may_end_at_{};
@@ -152,7 +152,7 @@ class FolderPlanner {
   std::set<std::string> known_refusals_{};
   FaultTallies news_{};
   ErrorSweep sweep_{};
-  Time swept_for_{};              // in all runs of sweeps
+  Time swept_for_{};              // in the runs of this seed
   std::uint32_t sweep_runs_ = 0;  // of this seed, after the survey
 };
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "harness/workload/plan/fault_kind.h"
+#include "harness/workload/plan/seed_turns.h"
 #include "harness/workload/plan/shape_draws.h"
 #include "harness/workload/plan/split_mix.h"
 
@@ -51,15 +52,16 @@ class SequenceMaker {
   std::vector<LongFault> make() && {
     constexpr std::uint64_t kRunsOfARestartLoop = 16;
     const FaultSet asked = faults_of(options_.kinds);
-    if (asked.contains(FaultKind::kShutdown) && block_ % kRunsOfARestartLoop == 1)
+    if (asked.contains(FaultKind::kShutdown) && one_seed_in(kRunsOfARestartLoop, block_, 138))
       add_restart_loop();
+    // Whichever comes last has few calls after it.
+    const bool turns_come_first = one_seed_in(2, block_, 304);
     for (std::uint64_t i = 0; i < (kinds_.empty() ? 3 : 1); ++i) {
-      // Whichever comes last has few calls after it.
-      if (block_ % 2 == 0) add_turns();
+      if (turns_come_first) add_turns();
       if (asked.contains(FaultKind::kShutdown))
         add(FaultKind::kShutdown, target_of(FaultKind::kShutdown, block_ + i));
       if (asked.contains(FaultKind::kSlowDisk)) add_slow_disk();
-      if (block_ % 2 == 1) add_turns();
+      if (!turns_come_first) add_turns();
     }
     return std::move(faults_);
   }
@@ -144,7 +146,7 @@ class SequenceMaker {
                   .length_ms = options_.failover_ms * quarters / 4,
                   .recovery_ms = options_.failover_ms,
                   .in_sequence = true,
-                  .is_graceful = kind == FaultKind::kUpgrade && block_ % 3 != 0});
+                  .is_graceful = kind == FaultKind::kUpgrade && !one_seed_in(3, block_, 508)});
   }
 
   /// A kill during a partition, or a second kill during the recovery from the first.
@@ -252,7 +254,7 @@ void draw_long_faults(const PlanOptions& options, Plan& plan) {
   // Each block of seeds has one run with long faults and the kinds take turns, so that a short
   // campaign meets them all. The place in the block varies, so that shards get equal shares.
   const std::uint64_t block = plan.seed / asked.one_in;
-  if (plan.seed % asked.one_in != split_mix(block + 1) % asked.one_in) return;
+  if (!one_seed_in(asked.one_in, plan.seed, 1)) return;
   if (asked.in_sequence) {
     std::vector<LongFault> faults = SequenceMaker(asked, block, plan.seed).make();
     faults.front().after_events = plan.events / (4 * static_cast<std::uint32_t>(faults.size()));

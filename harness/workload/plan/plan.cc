@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "checker/visible.h"
-#include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/fault_kind.h"
 #include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/method_knobs.h"
@@ -360,11 +359,7 @@ Plan draw_plan(const PlanOptions& options, std::uint64_t seed) {
   // Last, so that a seed has one shape with faults and without.
   plan.faults = arm_faults(draws, options.faults);
   if (options.variety) draw_variety(options, *options.variety, plan);
-  if (const std::optional<Aim> aim = aim_of(seed)) {
-    aim_plan(options, *aim, plan);
-  } else {
-    draw_long_faults(options, plan);
-  }
+  draw_long_faults(options, plan);
   return plan;
 }
 

@@ -196,6 +196,10 @@ struct Plan {
   /// A client goes on with its connection after a network error, as applications do, until a second
   /// call on it fails. Otherwise it connects again at once.
   bool keeps_connections = false;
+  /// The kind of run that its script was drawn as (docs/reference/budget.md). It may be empty.
+  std::string kind{};
+  /// Of a targeted run: the number of earlier runs for its target.
+  std::optional<std::uint32_t> turn{};
   bool operator==(const Plan&) const = default;
 };
 
@@ -247,6 +251,8 @@ struct PlanOptions {
   std::optional<Variety> variety{};
   LongFaultOptions long_faults{};
   FileSystem file_system = FileSystem::kJournal;
+  /// If not empty, a campaign makes only runs of this kind, and no targeted ones.
+  std::string kind{};
   bool operator==(const PlanOptions&) const = default;
 };
 

@@ -137,6 +137,8 @@ Json shape_to_json(const Plan& plan) {
                {"strategy", std::move(strategy)},
                {"clock_offsets_ms", plan.clock_offsets_ms},
                {"faults", plan.faults}};
+  if (!plan.kind.empty()) json["kind"] = plan.kind;
+  if (plan.turn) json["turn"] = *plan.turn;
   if (!plan.program.empty()) json["program"] = program_text(plan.program);
   if (plan.topics_apart) json["topics_apart"] = true;
   if (plan.converges) json["converges"] = true;
@@ -275,6 +277,8 @@ void read_members(JsonMembers<> json, LoadedPlan& loaded) {
   if (const JsonNode rules = json["simulation_rules"])
     plan.simulation_rules = static_cast<std::uint32_t>(rules.number(1, kSimulationRules));
   json["network_events_max"].read(plan.network_events_max);
+  json["kind"].read(plan.kind);
+  json["turn"].read(plan.turn);
   json["tries"].read(plan.tries);
   json["options"].read(plan.options);
   if (const JsonNode script = json["script"]) {

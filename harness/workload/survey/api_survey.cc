@@ -11,14 +11,12 @@
 #include "checker/model/model.h"
 #include "checker/visible.h"
 #include "harness/run/decided_calls.h"
-#include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/survey/checked_trials.h"
 #include "harness/workload/survey/large_values.h"
 #include "harness/workload/survey/network_pace.h"
 #include "harness/workload/table/gap_table.h"
 #include "harness/workload/table/option_draws.h"
-#include "harness/workload/table/run_kinds.h"
 
 namespace causalcheck {
 namespace {
@@ -143,14 +141,16 @@ void ApiPlanner::note_bound(Surveyed& store) {
 }
 
 // The script does not depend on how much is known of the capacity yet, so its seed repeats it.
-void ApiPlanner::draw_script(const PlanOptions& options, Plan& plan, KindOfRun kind) {
-  draw_options(offer_, plan, kind);
+void ApiPlanner::draw_script(const PlanOptions& options, Plan& plan) {
+  draw_options(offer_, plan);
   Surveyed& store = surveyed(plan, plan.options);
-  if (is_at_scale(kind) && !can_scale(kind, store.menu)) kind = KindOfRun::kScript;
-  if (!store.capacity) return static_cast<void>(draw_api_script(options, store.menu, plan, kind));
+  if (const std::optional<KindOfRun> kind = kind_of(plan);
+      kind && is_at_scale(*kind) && !can_scale(*kind, store.menu))
+    plan.kind.clear();
+  if (!store.capacity) return static_cast<void>(draw_api_script(options, store.menu, plan));
   const Plan empty = plan;
-  const std::size_t keys = draw_api_script(options, store.menu, plan, kind);
-  if (kind == KindOfRun::kSizes &&
+  const std::size_t keys = draw_api_script(options, store.menu, plan);
+  if (kind_of(plan) == KindOfRun::kSizes &&
       drop_refused_sizes(store.menu, trial_plan(plan, plan.options), trials_, plan.script)) {
     news_.push_back(&store.menu);
     plan.events = static_cast<std::uint32_t>(plan.script.size());
@@ -158,13 +158,14 @@ void ApiPlanner::draw_script(const PlanOptions& options, Plan& plan, KindOfRun k
   }
   if (plan.script.empty()) {
     plan = empty;
-    return draw_script(options, plan, KindOfRun::kScript);
+    plan.kind.clear();
+    return draw_script(options, plan);
   }
   if (++scripts_ >= (postpones_fill_ ? kScriptsBeforePostponedFill : kScriptsBeforeFill))
     store.capacity->finish();
   if (!store.capacity->has_room_for(keys)) {
     plan = empty;
-    draw_api_script(options, *store.capacity->bounded_menu(), plan, kind);
+    draw_api_script(options, *store.capacity->bounded_menu(), plan);
   }
   note_bound(store);
 }
@@ -176,26 +177,25 @@ void ApiPlanner::add_news(Coverage& coverage) {
   }
 }
 
-const ApiMenu& ApiPlanner::draw_menu(const PlanOptions& options, Plan& plan, KindOfRun kind) {
+const ApiMenu& ApiPlanner::draw_menu(const PlanOptions& options, Plan& plan) {
   variety_ = options.variety.value_or(Variety{});
-  draw_options(offer_, plan, kind);
+  draw_options(offer_, plan);
   return whole_menu(surveyed(plan, plan.options));
 }
 
-KindOfRun ApiPlanner::kind_of(const PlanOptions& options, const Plan& plan) {
+StoreTraits ApiPlanner::traits(const PlanOptions& options, const Plan& like) {
   variety_ = options.variety.value_or(Variety{});
-  const ApiMenu& usual = surveyed(plan, {}).menu;
+  const ApiMenu& usual = surveyed(like, {}).menu;
   // A store for short values gets a cascade only for what no script can test.
-  const bool may_cascade = fits_cascade_values(usual.pools, 0) || aim_of(plan.seed);
-  const StoreTraits store{.takes_strings = usual.offer.takes_cascade && may_cascade,
-                          .table = &usual};
-  return kind_of_run(options, plan, store);
+  return {.table = &usual,
+          .takes_strings = usual.offer.takes_cascade && fits_cascade_values(usual.pools, 0)};
 }
 
-std::string ApiPlanner::complete(const PlanOptions& options, KindOfRun kind, Plan& plan) {
-  if (!fits_cascade_values(surveyed(plan, {}).menu.pools, plan.workload.filler_bytes))
-    plan.workload.filler_bytes = 0;
-  if (kind != KindOfRun::kCascade) draw_script(options, plan, kind);
+std::string ApiPlanner::complete(const PlanOptions& options, Plan& plan) {
+  const ApiMenu& usual = surveyed(plan, {}).menu;
+  if (!fits_cascade_values(usual.pools, plan.workload.filler_bytes)) plan.workload.filler_bytes = 0;
+  if (kind_of(plan) != KindOfRun::kCascade || !usual.offer.takes_cascade)
+    draw_script(options, plan);
   std::vector<TrialFinding>& findings = trials_.findings;
   if (findings.empty()) return {};
   TrialFinding finding = std::move(findings.front());

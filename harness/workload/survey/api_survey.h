@@ -38,13 +38,13 @@ class ApiPlanner {
   /// A trial in a simulation has taken so many steps.
   void note_steps(std::uint64_t steps) { trials_.steps = steps; }
 
-  /// The kind of run that `complete` has to get for `plan`.
-  [[nodiscard]] KindOfRun kind_of(const PlanOptions& options, const Plan& plan);
-  /// Gives `plan`, which draw_plan made, options and a script, unless it stays a cascade. If a
+  /// For the KindDeck of a campaign with plans `like` this one.
+  [[nodiscard]] StoreTraits traits(const PlanOptions& options, const Plan& like);
+  /// Gives `plan`, which has its kind, options and a script, unless it stays a cascade. If a
   /// trial went wrong, `plan` gets its calls instead, and its sentence is returned.
-  [[nodiscard]] std::string complete(const PlanOptions& options, KindOfRun kind, Plan& plan);
+  [[nodiscard]] std::string complete(const PlanOptions& options, Plan& plan);
   /// Gives `plan` options, and returns their menu.
-  [[nodiscard]] const ApiMenu& draw_menu(const PlanOptions& options, Plan& plan, KindOfRun kind);
+  [[nodiscard]] const ApiMenu& draw_menu(const PlanOptions& options, Plan& plan);
   /// Adds the methods and limits that were met since the last call.
   void add_news(Coverage& coverage);
   /// Of the default options.
@@ -64,7 +64,7 @@ class ApiPlanner {
   [[nodiscard]] Surveyed& surveyed(const Plan& like, const Options& options);
   [[nodiscard]] const ApiMenu& whole_menu(Surveyed& store);
   void note_bound(Surveyed& store);
-  void draw_script(const PlanOptions& options, Plan& plan, KindOfRun kind);
+  void draw_script(const PlanOptions& options, Plan& plan);
 
   const TableOffer offer_;
   Trials trials_;

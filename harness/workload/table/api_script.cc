@@ -8,7 +8,6 @@
 
 #include "checker/model/models.h"
 #include "checker/model/watch_changes.h"
-#include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/argument_draws.h"
 #include "harness/workload/table/arguments.h"
@@ -43,8 +42,8 @@ constexpr std::size_t kCallsOfALongFault = 100;
 // Under faults each call is a request of its own, and may wait for a disk.
 constexpr std::size_t kKeysUnderFaultsMax = 600;
 constexpr std::size_t kQueueCallsMax = 1000;
-constexpr std::size_t kAimedCalls = 40;
-constexpr std::uint32_t kAimedKeys = 8;
+constexpr std::size_t kTargetedCalls = 40;
+constexpr std::uint32_t kTargetedKeys = 8;
 constexpr std::size_t kKeysOfARangeDelete = 160;
 constexpr std::size_t kWatchedCallsMin = 12;
 constexpr std::size_t kWatchedCallsMax = 60;
@@ -65,17 +64,17 @@ class ApiScriptMaker {
 
   [[nodiscard]] std::size_t key_count() const { return arguments_.keys().size(); }
 
-  void make(KindOfRun wanted) {
-    choose_layout(wanted);
+  void make() {
+    choose_layout();
     const std::optional<MaelstromWorkload> workload = maelstrom_workload(menu_.offer);
     if (workload && workload->has_requests()) {
       draw_requests(*workload, menu_.offer.network->nodes, options_.events, plan_);
-    } else if (wanted == KindOfRun::kSmallProgram && host_.takes_faults_and_waits) {
+    } else if (kind_ == KindOfRun::kSmallProgram && host_.takes_faults_and_waits) {
       make_small_run();
-    } else if (aim_ && !can(KindOfRun::kSet)) {
-      make_aimed_run(*aim_);
+    } else if (plan_.turn && !can(KindOfRun::kSet)) {
+      make_targeted_run(*plan_.turn);
     }
-    if (plan_.script.empty()) make_run(wanted);
+    if (plan_.script.empty()) make_run();
     faults_.finish();
     add_calls_of_cluster(parts(), options_);
     aim_kills(parts(), options_.long_faults);
@@ -90,16 +89,18 @@ class ApiScriptMaker {
       pace_requests(*workload, plan_);
     } else {
       draw_node_terms(menu_, faults_of(options_.faults), is_sequential_, plan_);
-      if (!is_sequential_ && !aim_) draw_delivery_reads(menu_, faults_of(options_.faults), plan_);
+      if (!is_sequential_ && !plan_.turn)
+        draw_delivery_reads(menu_, faults_of(options_.faults), plan_);
     }
     plan_.faults = names_of(faults_in(plan_.script));
   }
 
-  void choose_layout(KindOfRun wanted) {
-    if (wanted == KindOfRun::kIoErrors) faults_.inject_io_errors_often();
+  void choose_layout() {
+    if (kind_ == KindOfRun::kIoErrors) faults_.inject_io_errors_often();
     layout_.length = std::clamp<std::size_t>(options_.events * draws_.one_of<4>({1, 2, 4, 12}) / 4,
                                              4, kScriptEntriesMax / 16);
     if (faults_.has_frequent_io_errors()) layout_.length = std::clamp(options_.events, 4U, 200U);
+    if (kind_ == KindOfRun::kNoFaults) layout_.length = kTargetedCalls;
     if (faults_.has_long_faults())
       layout_.length = kCallsOfALongFault * (1 + plan_.later_faults.size());
     layout_.overlaps =
@@ -107,7 +108,7 @@ class ApiScriptMaker {
     layout_.has_several_clients = !menu_.contract.is_one_session && draws_.one_in(2);
     if (!menu_.offer.network) return;
     // Each call makes many messages, and a long life of a queue is only a longer script.
-    layout_.length = wanted == KindOfRun::kLife
+    layout_.length = kind_ == KindOfRun::kLife
                          ? kQueueCallsMax / 2
                          : std::max<std::size_t>(4, std::min<std::size_t>(layout_.length / 2,
                                                                           options_.events * 3 / 4));
@@ -118,15 +119,23 @@ class ApiScriptMaker {
     plan_.clients = std::max(options_.clients, host_.readers * (has_spare_clients ? 2 : 1));
   }
 
-  void make_run(KindOfRun wanted) {
+  void make_run() {
     using enum KindOfRun;
-    if (wanted == kLife && can(kMap)) {
+    if (kind_ == kLife && can(kMap)) {
       add_life(parts(), variety_);
       return add_final_reads();
     }
-    if (is_at_scale(wanted)) return add_run_at_scale(wanted, parts());
-    if (wanted == kBurst && has_bursts(menu_) && can_overlap()) return add_bursts(parts());
-    switch (kind_of_script(menu_, plan_, faults_.is_calm() && network_faults_.empty(), draws_)) {
+    if (kind_ && is_at_scale(*kind_)) return add_run_at_scale(*kind_, parts());
+    if (kind_ == kBurst && has_bursts(menu_) && can_overlap()) return add_bursts(parts());
+    if (kind_ == kOverwrites && can(kMap)) return make_effect_run(add_overwrites);
+    std::optional<KindOfRun> script = kind_;
+    if (!script || !can(*script)) {
+      script =
+          draw_short_script(menu_, plan_, faults_.is_calm() && network_faults_.empty(), draws_);
+    }
+    if (!script) return;
+    if (!kind_ || is_short_script(*kind_)) plan_.kind = to_string(*script);
+    switch (*script) {
       case kMap:
         return make_map_run();
       case kQueue:
@@ -141,8 +150,6 @@ class ApiScriptMaker {
         return make_chain_run();
       case kEffects:
         return make_effect_run(add_effect_probes);
-      case kAbsence:
-        return make_effect_run(add_overwrites);
       case kSet:
         return make_set_run();
       default:
@@ -186,7 +193,7 @@ class ApiScriptMaker {
   void choose_keys(bool are_few) {
     const std::vector<KeyFamily>& families = menu_.pools.families;
     if (!variety_.keys) return arguments_.choose_keys(families.front(), options_.topics);
-    if (!are_few && !aim_ && host_.takes_many_keys && !faults_.has_long_faults() &&
+    if (!are_few && !is_brief_ && host_.takes_many_keys && !faults_.has_long_faults() &&
         draws_.one_in(40)) {
       const std::size_t count = draws_.one_of<8>({40, 40, 40, 150, 150, 150, 600, kManyKeysMax});
       return choose_many_keys(faults_.is_calm() ? count : std::min(count, kKeysUnderFaultsMax));
@@ -207,46 +214,38 @@ class ApiScriptMaker {
   }
 
   [[nodiscard]] bool draws_races() {
-    return aim_ ? aim_->goal == Aim::Goal::kRaces : draws_.one_in(2);
+    return plan_.turn ? kind_ == KindOfRun::kRace : draws_.one_in(2);
   }
 
-  /// Leaves the script empty where a short run of any kind serves the aim.
-  void make_aimed_run(const Aim& aim) {
-    using enum Aim::Goal;
-    if (aim.is_at_faults() && !host_.takes_faults_and_waits) return;
-    const bool is_map = can(KindOfRun::kMap);
-    layout_.overlaps = can_overlap() && aim.goal == kRaces;
+  /// Leaves the script empty where a short run of any kind serves the target.
+  void make_targeted_run(std::uint32_t turn) {
+    using enum KindOfRun;
+    if (kind_ == kEachFault && !host_.takes_faults_and_waits) return;
+    const bool is_map = can(kMap);
+    layout_.overlaps = can_overlap() && kind_ == kRace;
     layout_.length =
-        aim.is_at_faults() ? 4 + 2 * faults_.inject_each_kind(is_map ? 2 : 1) : kAimedCalls;
-    if (aim.goal == kNoFaults) return;
-    if (aim.goal == kRangeDelete) {
+        kind_ == kEachFault ? 4 + 2 * faults_.inject_each_kind(is_map ? 2 : 1) : kTargetedCalls;
+    if (kind_ == kChains || kind_ == kTransactions) return;
+    if (kind_ == kRangeTour) {
       if (!is_map) return;
       choose_many_keys(kKeysOfARangeDelete);
-      return TourDraws(draws_, arguments_, menu_, plan_.script).add_range_delete(aim.attempt);
+      return TourDraws(draws_, arguments_, menu_, plan_.script).add_range_delete(turn);
     }
-    if (aim.goal == kChains) {
-      if (can(KindOfRun::kChains)) make_chain_run();
-      return;
-    }
-    if (aim.goal == kTransactions) {
-      if (can(KindOfRun::kTransactions)) make_transaction_run();
-      return;
-    }
-    if (aim.goal == kRaces) {
+    if (kind_ == kRace) {
       const bool closes = has_closing_bursts(menu_) && can_overlap() && plan_.faults.empty();
-      if (closes && aim.attempt % 2 == 0) add_closing_bursts(parts());
+      if (closes && turn % 2 == 0) add_closing_bursts(parts());
       return;
     }
     methods_.take_turns();
     arguments_.choose_keys(menu_.pools.families.front(),
-                           variety_.keys ? kAimedKeys : options_.topics);
-    if (aim.is_at_methods()) return make_tour(aim, is_map);
+                           variety_.keys ? kTargetedKeys : options_.topics);
+    if (kind_ && is_tour(*kind_)) return make_tour(turn, is_map);
     if (!is_map) {
       layout_.length *= 3;  // not every call is a write
       return;
     }
-    const bool writes_all = aim.goal == kOneFault && aim.attempt > 0;
-    if (writes_all) calls_.use_counters_or_texts(menu_.pools.puts_counters && aim.attempt % 2 == 0);
+    const bool writes_all = kind_ == kEachFault && turn > 0;
+    if (writes_all) calls_.use_counters_or_texts(menu_.pools.puts_counters && turn % 2 == 0);
     choose_methods([](ApiVerb verb) { return verb == ApiVerb::kPut; });
     calls_.add_calls();
     if (writes_all) calls_.add_each_write();
@@ -261,32 +260,31 @@ class ApiScriptMaker {
     if (methods_.uses(ApiVerb::kEnqueue)) add_drain();
   }
 
-  void make_tour(const Aim& aim, bool is_map) {
-    using enum Aim::Goal;
+  void make_tour(std::uint32_t turn, bool is_map) {
+    using enum KindOfRun;
     is_sequential_ = true;
     TourDraws tour(draws_, arguments_, menu_, plan_.script);
-    if (is_map && aim.goal != kQueue && aim.goal != kOperations) {
-      if (aim.goal == kWatches) return tour.add_watches();
-      if (aim.goal == kNamespaces) return tour.add_namespaces();
+    if (is_map && kind_ != kQueueTour && kind_ != kOperationTour) {
+      if (kind_ == kWatchTour) return tour.add_watches();
+      if (kind_ == kNamespaceTour) return tour.add_namespaces();
       // Only waits and final reads may decide the writes of a replicated store, but they take long.
-      const bool waits =
-          aim.attempt > 0 && !menu_.contract.sees_latest() && menu_.offer.library.settles;
-      if (waits && aim.attempt % 3 != 0) return make_effect_run(add_effect_probes);
-      if (aim.goal == kCounters) {
+      const bool waits = turn > 0 && !menu_.contract.sees_latest() && menu_.offer.library.settles;
+      if (waits && turn % 3 != 0) return make_effect_run(add_effect_probes);
+      if (kind_ == kCounterTour) {
         tour.add_counters();
       } else {
-        if (aim.goal == kMap && may_replace_process()) tour.add_new_process();
+        if (kind_ == kTour && may_replace_process()) tour.add_new_process();
         tour.add_map();
       }
       const bool compares_nodes =
-          aim.goal == kMap && menu_.offer.library.settles && reads_nodes(menu_, plan_);
+          kind_ == kTour && menu_.offer.library.settles && reads_nodes(menu_, plan_);
       if (waits || compares_nodes || host_.always_settles) chains().add_final_reads(readers());
-    } else if (menu_has(menu_, ApiVerb::kEnqueue) && aim.goal != kOperations) {
+    } else if (menu_has(menu_, ApiVerb::kEnqueue) && kind_ != kOperationTour) {
       tour.add_queue();
       add_drain();
     } else if (menu_has(menu_, ApiVerb::kOperation)) {
       // An operation may have a precondition that only some orders meet.
-      layout_.length = 4 * (aim.attempt + 1) * menu_.methods.size();
+      layout_.length = 4 * (turn + 1) * menu_.methods.size();
       make_own_run();
     }
   }
@@ -303,7 +301,7 @@ class ApiScriptMaker {
     if (!host_.takes_faults_and_waits) {
       chains().add_chains(layout_.length);  // the network decides when a link arrives
     } else if (!menu_.contract.sees_latest() && !faults_.has_long_faults() &&
-               (aim_ || draws_.one_in(3))) {
+               (plan_.turn || draws_.one_in(3))) {
       chains().add_awaited_chains();
     } else {
       chains().add_chains(faults_.is_calm() && draws_.one_in(3) ? 1 + layout_.length / 8
@@ -347,7 +345,7 @@ class ApiScriptMaker {
     const std::uint32_t rarity = may_lose_writes ? 3 : layout_.overlaps ? 12 : is_tree ? 3 : 6;
     if (faults_.has_frequent_io_errors()) {
       arguments_.choose_keys(menu_.pools.families.front(), draws_.one_of<4>({1, 2, 4, 8}));
-    } else if (variety_.keys && !aim_ && host_.takes_many_keys && layout_.spaces.size() == 1 &&
+    } else if (variety_.keys && !is_brief_ && host_.takes_many_keys && layout_.spaces.size() == 1 &&
                draws_.one_in(rarity)) {
       choose_many_keys(draws_.one_of<6>({20, 20, 40, 40, 80, 160}));
     } else {
@@ -396,9 +394,9 @@ class ApiScriptMaker {
     constexpr std::uint32_t kRunsOfANewProcess = 64;
     if (may_replace_process() && draws_.one_in(kRunsOfANewProcess)) {
       calls_.add_call({ApiVerb::kReopen, kInNewProcess}, "A");
-    } else if (!aim_ && faults_.is_calm() && draws_.one_in(calls_.runs_per_pause())) {
+    } else if (!is_brief_ && faults_.is_calm() && draws_.one_in(calls_.runs_per_pause())) {
       calls_.add_pause();
-      layout_.length = std::min(layout_.length, kAimedCalls);
+      layout_.length = std::min(layout_.length, kTargetedCalls);
       calls_.add_calls();
     }
   }
@@ -513,8 +511,8 @@ class ApiScriptMaker {
   void make_transaction_run() {
     arguments_.choose_keys(menu_.pools.families.front(), draws_.between(2, 5));
     arguments_.use_texts();
-    if (has_plain_steps() &&
-        (!menu_.contract.is_serializable || (aim_ ? aim_->attempt % 2 == 1 : draws_.one_in(4)))) {
+    if (has_plain_steps() && (!menu_.contract.is_serializable ||
+                              (plan_.turn ? *plan_.turn % 2 == 1 : draws_.one_in(4)))) {
       arguments_.use_plain_steps();
     }
     for (const Invocation& method : menu_.methods) {
@@ -536,12 +534,13 @@ class ApiScriptMaker {
   const ApiMenu& menu_;
   const HostShares& host_ = menu_.host;
   Plan& plan_;
-  const std::optional<Aim> aim_ = aim_of(plan_.seed);
+  const std::optional<KindOfRun> kind_ = kind_of(plan_);
+  const bool is_brief_ = plan_.turn || kind_ == KindOfRun::kNoFaults;
   ShapeDraws draws_;
   ArgumentDraws arguments_;
   FaultDraws faults_;
   FaultSet network_faults_;
-  const bool is_rough_ = !network_faults_.empty() && has_rough_links(menu_, plan_.seed);
+  const bool is_rough_ = !network_faults_.empty() && has_rough_links(menu_, plan_);
   MethodDraws methods_{draws_, menu_};
   RunLayout layout_{};
   bool is_sequential_ = false;  // each call needs the result of the one before
@@ -550,8 +549,8 @@ class ApiScriptMaker {
 
 }  // namespace
 
-std::size_t draw_api_script(const PlanOptions& options, const ApiMenu& menu, Plan& plan,
-                            KindOfRun kind) {
+std::size_t draw_api_script(const PlanOptions& options, const ApiMenu& menu, Plan& plan) {
+  const KindOfRun kind = kind_of(plan).value_or(KindOfRun::kMap);
   // A new process has the real clock again, so expiry needs some runs without restarts.
   const bool expires = menu_has(menu, ApiVerb::kPutExpiring) || menu_has(menu, ApiVerb::kExpire) ||
                        menu.contract.ttl_ms > 0 || menu.contract.redelivery_ms > 0;
@@ -559,10 +558,9 @@ std::size_t draw_api_script(const PlanOptions& options, const ApiMenu& menu, Pla
   const bool needs_calm = (expires && menu.pools.moves_clock) ||
                           menu_has(menu, ApiVerb::kEnqueue) ||
                           (plan.long_fault && menu_has(menu, ApiVerb::kBegin));
-  if (needs_calm && kind == KindOfRun::kScript && !aim_of(plan.seed) &&
-      ShapeDraws(plan.seed).one_in(4))
+  if (needs_calm && is_short_script(kind) && !plan.turn && ShapeDraws(plan.seed).one_in(4))
     plan.faults.clear();
-  if (kind == KindOfRun::kBurst) plan.faults.clear();
+  if (kind == KindOfRun::kBurst || kind == KindOfRun::kNoFaults) plan.faults.clear();
   if (is_at_scale(kind))
     plan.faults =
         names_of(faults_of(options.faults) & (menu.contract.is_in_folder ? kCuts : FaultSet()));
@@ -573,7 +571,7 @@ std::size_t draw_api_script(const PlanOptions& options, const ApiMenu& menu, Pla
   const FaultSet of_network =
       menu.offer.network ? take_network_faults(options, menu, plan) : FaultSet();
   ApiScriptMaker maker(options, menu, plan, of_network);
-  maker.make(kind);
+  maker.make();
   ShapeDraws ways(split_mix(plan.seed) + 33);
   choose_ways_of_handles(menu, plan.script, [&](std::size_t count) { return ways.below(count); });
   if (plan.script.empty()) {

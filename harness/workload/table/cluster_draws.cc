@@ -10,7 +10,7 @@
 
 #include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/script_rules.h"
-#include "harness/workload/plan/split_mix.h"
+#include "harness/workload/plan/seed_turns.h"
 
 namespace causalcheck {
 namespace cluster_draws {
@@ -229,10 +229,6 @@ class ClusterCalls : ScriptDraws {
       plan.script, [](const ScriptEntry& entry) { return opens_watch(entry.invocation.verb); });
 };
 
-/// One of each two seeds has them, so that a short campaign does. Which one is drawn, since the
-/// kinds and targets of faults take turns from seed to seed, and bulk writes have to meet them all.
-bool has_bulk_writes(std::uint64_t seed) { return seed % 2 == split_mix(seed / 2 + 7) % 2; }
-
 }  // namespace
 }  // namespace cluster_draws
 
@@ -253,7 +249,7 @@ void add_calls_of_cluster(const ScriptDraws& with, const PlanOptions& options) {
   const bool has_room = with.menu.pools.keys_max >= with.arguments.keys().size() + own_keys &&
                         !with.menu.contract.capacity;
   if (!variety.keys || !has_room) return;
-  if (variety.events && cluster_draws::has_bulk_writes(plan.seed)) calls.add_bulk_writes();
+  if (variety.events && one_seed_in(2, plan.seed, 7)) calls.add_bulk_writes();
   constexpr std::uint32_t kRunsPerRunWithoutRivals = 4;
   if (calls.can_overlap() && plan.clients + cluster_draws::kRivals <= kPlanClientsMax &&
       !with.draws.one_in(kRunsPerRunWithoutRivals))

@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/table/arguments.h"
@@ -223,7 +222,7 @@ void FaultDraws::finish() {
   await_links_before_transactions(plan_.script);
   plan_.faults = names_of(faults_in(plan_.script) | kinds_of_long_faults(plan_));
   // Random storage calls meet the armed faults. In the script they would all meet a call's first.
-  if (!menu_.offer.library.has_storage_calls || aim_of(plan_.seed)) return;
+  if (!menu_.offer.library.has_storage_calls || plan_.turn) return;
   for (ScriptEntry& entry : plan_.script)
     std::erase_if(entry.faults, [](const ScriptFault& one) {
       return !stands_alone(one.kind) && one.kind != FaultKind::kOffline;

@@ -8,7 +8,6 @@
 #include "checker/model/call_errors.h"
 #include "harness/workload/table/arguments.h"
 #include "harness/workload/table/handle_draws.h"
-#include "harness/workload/table/run_kinds.h"
 
 namespace causalcheck {
 namespace life {
@@ -483,8 +482,8 @@ class Life : ScriptDraws {
 }  // namespace life
 
 std::uint32_t life_scale_of(std::uint64_t seed) {
-  const std::uint64_t number = seed / kSeedsPerLife + 1;
-  return number % 256 == 0 ? 3 : number % 64 == 0 ? 2 : number % 8 == 0 ? 1 : 0;
+  const std::uint32_t lot = ShapeDraws(split_mix(seed) + 47).below(256);
+  return lot < 1 ? 3 : lot < 4 ? 2 : lot < 32 ? 1 : 0;
 }
 
 void add_life(const ScriptDraws& with, const Variety& variety) { life::Life(with).add(variety); }

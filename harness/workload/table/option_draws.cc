@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "harness/workload/plan/aim.h"
+#include "harness/workload/table/kind_table.h"
 
 namespace causalcheck {
 namespace {
@@ -25,15 +25,16 @@ void draw_small_options(const TableOffer& offer, Plan& plan) {
 
 }  // namespace
 
-void draw_options(const TableOffer& offer, Plan& plan, KindOfRun kind) {
+void draw_options(const TableOffer& offer, Plan& plan) {
   ShapeDraws draws(split_mix(plan.seed) + 10);
   const std::uint32_t of_four = draws.one_of<8>({0, 2, 4, 4, 4, 4, 4, 4});
-  const std::optional<Aim> aim = aim_of(plan.seed);
-  const bool takes_turns = aim && aim->goal == Aim::Goal::kOptions;
-  if (aim && aim->attempt == 0 && !takes_turns) return;
+  const std::optional<KindOfRun> kind = kind_of(plan);
+  const bool takes_turns = kind == KindOfRun::kOptionTour;
+  if (plan.turn == 0U && !takes_turns) return;
   for (const auto& [name, choices] : offer.options.members()) {
     const auto count = static_cast<std::uint32_t>(choices.items().size());
-    const std::uint32_t choice = takes_turns ? (aim->attempt + 1) % count : draws.below(count);
+    const std::uint32_t choice =
+        takes_turns ? (plan.turn.value_or(0) + 1) % count : draws.below(count);
     if ((takes_turns || draws.between(1, 4) <= of_four) && choice != 0) plan.options[name] = choice;
   }
   if (kind == KindOfRun::kLife || kind == KindOfRun::kBurst) draw_small_options(offer, plan);

@@ -2,11 +2,10 @@
 
 #include "checker/model/table_offer.h"
 #include "harness/workload/plan/plan.h"
-#include "harness/workload/table/run_kinds.h"
 
 namespace causalcheck {
 
 /// Draws the store's own options into `plan`.
-void draw_options(const TableOffer& offer, Plan& plan, KindOfRun kind);
+void draw_options(const TableOffer& offer, Plan& plan);
 
 }  // namespace causalcheck

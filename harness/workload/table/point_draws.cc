@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <span>
 
-#include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/plan/shape_draws.h"
+#include "harness/workload/table/kind_table.h"
 
 namespace causalcheck {
 namespace {
@@ -54,8 +54,9 @@ void arm_point(const std::string& name, std::uint32_t nodes, ShapeDraws& draws,
 }  // namespace
 
 bool arm_points(const std::set<std::string>& names, std::uint32_t nodes, Plan& plan) {
-  const bool has_own_aim = aim_of(plan.seed) && !is_small_program(plan.seed);
-  if (names.empty() || has_own_aim || !is_of_api(plan.script) || calls_in_bursts(plan.script) > 0)
+  const bool has_own_target = plan.turn && kind_of(plan) != KindOfRun::kSmallProgram;
+  if (names.empty() || has_own_target || !is_of_api(plan.script) ||
+      calls_in_bursts(plan.script) > 0)
     return false;
   const std::span<ScriptEntry> entries = entries_to_arm(nodes, plan.script);
   const std::uint64_t seed = split_mix(plan.seed) + 41;

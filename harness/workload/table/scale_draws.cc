@@ -63,7 +63,7 @@ class Scale : ScriptDraws {
   void add_generations() {
     // Each call of a simulation is slow, and each write is a commit of its own.
     const bool is_sparse = menu.offer.library.has_storage_calls;
-    const bool maintains = menu_has(menu, ApiVerb::kMaintain) && plan.seed % 2 == 0;
+    const bool maintains = menu_has(menu, ApiVerb::kMaintain) && draws.one_in(2);
     const std::size_t bytes =
         std::min<std::size_t>(draws.one_of<3>({0, 300, 1200}), longest_value(menu.pools));
     std::size_t keys = 1;

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "harness/workload/table/kind_table.h"
 #include "harness/workload/table/life_draws.h"
-#include "harness/workload/table/run_kinds.h"
 
 // Runs at the sizes and counts that random calls hardly reach, and at which a format breaks: the
 // end of a block, a value of over 1 MiB, the 10th and the 100th file. One client writes, has the

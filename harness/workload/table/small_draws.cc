@@ -12,7 +12,7 @@
 
 #include "harness/workload/plan/split_mix.h"
 #include "harness/workload/table/arguments.h"
-#include "harness/workload/table/run_kinds.h"
+#include "harness/workload/table/kind_table.h"
 
 namespace causalcheck {
 namespace {

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "harness/campaign/artifacts.h"
-#include "harness/campaign/evidence_planner.h"
+#include "harness/campaign/planner/default_budget.h"
 #include "harness/cli/documents/commands.h"
 #include "harness/cli/options/environment.h"
 #include "harness/cli/output.h"
@@ -155,6 +155,7 @@ Attempt<CampaignOptions> campaign_of(const FuzzArguments& a) {
   options.plan.events = a.events;
   options.plan.topics = a.topics;
   options.plan.pipeline = a.pipeline;
+  options.plan.kind = a.kind;
   options.jobs = a.jobs;
   if (!a.history.empty()) options.first_history = std::make_shared<std::string>();
   options.on_violation = a.keep_going ? OnViolation::kKeepGoing : OnViolation::kStop;
@@ -203,6 +204,7 @@ SearchScope scope_of(const FuzzArguments& a, const CampaignOptions& options) {
 
 bool begins_small(const FuzzArguments& a, const CampaignOptions& options) {
   if (options.subject_kind != SubjectKind::kBackend || options.shard != 0) return false;
+  if (!a.kind.empty()) return false;
   if (!a.small_first.empty()) return a.small_first == "yes";
   const bool names_every_run = (!a.seed.empty() || !a.seeds.empty()) && options.runs;
   return !names_every_run;
@@ -219,7 +221,7 @@ std::string command_of(const FuzzArguments& a, const CampaignOptions& options) {
     const auto seconds = std::chrono::ceil<std::chrono::seconds>(*options.max_time).count();
     command += " --max-time " + std::to_string(seconds) + "s";
   }
-  if (options.subject_kind == SubjectKind::kBackend && options.shard == 0) {
+  if (options.subject_kind == SubjectKind::kBackend && options.shard == 0 && a.kind.empty()) {
     // The command names its seed, so its own default may be another.
     const bool small = begins_small(a, options);
     if (small == options.runs.has_value())

@@ -26,6 +26,7 @@ struct FuzzArguments {
   bool topics_given = false;
   bool events_given = false;
   std::string vary{};
+  std::string kind{};
   std::uint32_t pipeline = 1;
   std::uint32_t jobs = 1;
   bool jobs_given = false;

@@ -59,7 +59,7 @@ void add_search_options(CLI::App& fuzz, FuzzArguments& a) {
     fuzz.get_option(name)->needs(every);
   }
   for (const char* name : {"--seed", "--seeds", "--events", "--pipeline", "--history",
-                           "--small-first", "--strategy"}) {
+                           "--small-first", "--strategy", "--kind"}) {
     every->excludes(fuzz.get_option(name));
   }
   for (const char* name : {"--clients", "--calls", "--call-kinds"})

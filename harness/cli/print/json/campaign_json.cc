@@ -243,11 +243,16 @@ ordered_json campaign_members(const CampaignOptions& options, const CampaignResu
         {"longest_ms", std::chrono::floor<std::chrono::milliseconds>(tally.longest).count()}};
   }
   json["calls"] = calls_json(s.calls);
-  if (const std::uint64_t programs = s.runs - usual_runs(s); programs > 0) {
+  if (const std::uint64_t programs = attempts_at({KindOfRun::kSmallProgram}, s); programs > 0) {
     json["small_programs"] = {{"runs", programs},
                               {"points_held", points_in(s.coverage.points_held)},
                               {"points_seen", points_in(s.coverage.points_seen)}};
   }
+  for (const auto& [name, tally] : s.kinds) {
+    json["kinds"][name] = {
+        {"runs", tally.runs}, {"calls", tally.calls}, {"shortened", tally.shortened}};
+  }
+  if (!s.drawn_less.empty()) json["drawn_less"] = s.drawn_less;
   if (!s.coverage.errors_at_site.empty()) json["errors_at_site"] = s.coverage.errors_at_site;
   if (!s.coverage.decided.empty()) {
     json["decided"] = {{"methods", s.coverage.decided},
@@ -278,6 +283,8 @@ ordered_json campaign_members(const CampaignOptions& options, const CampaignResu
   json["counts"] = campaign_summary_json(s);
   if (s.holds.runs > 0) json["holds"] = holds_json(s.holds);
   json["seconds"] = seconds_of(result.elapsed);
+  for (const auto& [name, time] : result.time_by_kind)
+    json["seconds_by_kind"][name] = seconds_of(time);
   json["interrupted"] = result.interrupted;
   if (!result.declared.limit.empty()) json["limit"] = result.declared.limit;
   json["problems"] = result.problems;

@@ -57,22 +57,4 @@ void LagDraws::add_overtakings() {
   add_calls(calls_.size());
 }
 
-void LagDraws::add_split() {
-  const auto add_at = [this](std::uint32_t node, std::size_t count) {
-    for (; count > 0 && !calls_.empty(); --count) {
-      if (can_move(*calls_.front())) calls_.front()->client = client_label(node);
-      add_calls(1);
-    }
-  };
-  add_calls(draws_.below(1 + calls_.size() / 4));
-  isolate_victim();
-  add_at(victim_, draws_.below(5));
-  const std::size_t last = draws_.one_in(2) ? 0 : std::min<std::size_t>(calls_.size() / 3, 8);
-  add_at(other_than(victim_), calls_.size() - last);
-  gap_ = time_to_catch_up();
-  add_change({}, false);
-  gap_ = time_to_catch_up();
-  add_at(victim_, last);
-}
-
 }  // namespace causalcheck

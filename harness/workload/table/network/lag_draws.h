@@ -18,9 +18,7 @@ class LagDraws : protected NetworkEntries {
   /// Each write that is passed on reaches only the second node, so that its effect gets to the
   /// third before it.
   void add_overtakings();
-  /// A node that is cut off gets a few calls, and the others get most. It may get the last ones
-  /// when it has caught up.
-  void add_split();
+  std::uint32_t time_to_catch_up();
 
  private:
   /// Places in `calls_`. A second node reads the `write` and writes too. Then a third reads, up to
@@ -31,7 +29,6 @@ class LagDraws : protected NetworkEntries {
   };
 
   [[nodiscard]] std::optional<Relay> next_relay() const;
-  std::uint32_t time_to_catch_up();
 };
 
 }  // namespace causalcheck

@@ -7,12 +7,12 @@
 #include <utility>
 #include <vector>
 
-#include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/script_rules.h"
+#include "harness/workload/plan/seed_turns.h"
 #include "harness/workload/table/dictionary.h"
+#include "harness/workload/table/kind_table.h"
 #include "harness/workload/table/network/lag_draws.h"
 #include "harness/workload/table/network/network_offer.h"
-#include "harness/workload/table/run_kinds.h"
 
 namespace causalcheck {
 namespace {
@@ -32,9 +32,29 @@ bool needs_lag(const ApiMenu& menu) {
   return !menu.contract.sees_latest() && !menu.contract.reads_own_writes;
 }
 
+/// Nodes that may lag have other runs of this kind too, in which their writes spread undisturbed.
+bool restarts_after_writes(const ApiMenu& menu, const Plan& plan) {
+  return kind_of(plan) == KindOfRun::kEffects && !plan.turn &&
+         can_restart_after_writes(menu, {FaultKind::kCrash}) &&
+         (menu.contract.sees_latest() || one_seed_in(3, plan.seed, 1100));
+}
+
+/// One fault that lasts. Each of its properties is drawn by itself, so that any two can meet.
+struct Outage {
+  enum class Writers : std::uint8_t { kAnywhere, kAtAnotherNode, kOnBothSides };
+  std::size_t calls_before = 0;
+  bool isolates = false;  // no message reaches the victim; otherwise it is any lasting fault
+  Writers writers = Writers::kAnywhere;
+  std::uint32_t length_ms = 0;  // after those writes
+  /// Few calls follow, since a later write may repair the harm.
+  std::size_t calls_after = 0;
+  bool ends_at_victim = false;  // they all go there, once it has had time to catch up
+};
+
 class NetworkDraws : LagDraws {
  public:
-  using LagDraws::LagDraws;
+  NetworkDraws(ShapeDraws& draws, const ApiMenu& menu, FaultSet armed, const Plan& plan)
+      : LagDraws(draws, menu, armed, plan.seed), plan_(plan) {}
 
   CallScript make(CallScript calls, bool is_sequential) && {
     const std::size_t settle = settle_in(calls);
@@ -45,8 +65,10 @@ class NetworkDraws : LagDraws {
     for (ScriptEntry& call : std::span(calls).first(settle)) {
       if (call.invocation.verb != ApiVerb::kWait) calls_.push_back(&call);
     }
-    if (is_sequential && !kinds_.empty() && has_absence(menu_, seed_)) {
-      add_absence();
+    if (is_sequential && !kinds_.empty() && kind_of(plan_) == KindOfRun::kOverwrites) {
+      is_in_turn_ = true;
+      gap_ = 2 * pace_.start_ms;
+      add_outage(draw_absence());
     } else if (is_sequential) {
       add_in_sequence();
     } else if (has_idle_time()) {
@@ -86,20 +108,23 @@ class NetworkDraws : LagDraws {
     return pace_.shortest_timer_ms == 0 ? 0 : ms / pace_.shortest_timer_ms;
   }
 
+  [[nodiscard]] bool takes_rare_draws() const { return !is_real_time() && !plan_.turn; }
+
   void add_with_faults() {
     choose_maintenance();
     if (calls_.size() > kCallsOfAShortRunMax) return add_long_run();
     if (kinds_.empty()) return add_mixture();
-    if (!menu_.contract.sees_latest() && !is_real_time() && !aim_of(seed_) &&
+    if (!menu_.contract.sees_latest() && takes_rare_draws() &&
         ShapeDraws(split_mix(seed_) + 34).one_in(4))
-      return can_overtake() && !draws_.one_in(4) ? add_overtakings() : add_split();
-    if (is_real_time() ? seed_ % 2 == 1 : draws_.one_in(12 + ticks_in(20)))
-      return add_outage(calls_.size() / 2);
+      return can_overtake() && !draws_.one_in(4) ? add_overtakings()
+                                                 : add_outage(draw_outage(false));
+    if (is_real_time() ? one_seed_in(2, seed_, 1200) : draws_.one_in(12 + ticks_in(20)))
+      return add_outage(draw_outage(true));
     // A queue has to be drained in the end.
-    if (has(FaultKind::kPause) && !is_real_time() && !aim_of(seed_) && pace_.call_ms > 0 &&
-        !calls_.empty() && calls_.back()->invocation.verb != ApiVerb::kDrain && draws_.one_in(6))
+    if (has(FaultKind::kPause) && takes_rare_draws() && pace_.call_ms > 0 && !calls_.empty() &&
+        calls_.back()->invocation.verb != ApiVerb::kDrain && draws_.one_in(6))
       return add_held_call();
-    if (has_rough_links(menu_, seed_)) {
+    if (has_rough_links(menu_, plan_)) {
       rough_.emplace(draws_, menu_, armed_);
       // It takes dozens of failovers, so it is rarer where those are costly.
       if (!draws_.one_in(4) && draws_.one_in(1 + ticks_in(pace_.failover_ms) / 100))
@@ -115,15 +140,14 @@ class NetworkDraws : LagDraws {
     }
   }
 
-  /// In any style of run, the last fault may go on for seconds after the calls that have met it, so
+  /// In any style of run, the last fault may go on for long after the calls that have met it, so
   /// that what they did on each side outlasts a store's grace periods. Few later writes repair
   /// that.
   void draw_length_of_last_fault() {
-    constexpr std::uint32_t kRunsPerLongFault = 4;
-    ShapeDraws length(split_mix(seed_) + 45);
-    if (menu_.contract.sees_latest() || is_real_time() || aim_of(seed_) ||
-        !length.one_in(kRunsPerLongFault + ticks_in(100)))
-      return;
+    // Nodes that agree on each write have less to repair, and their waits cost more.
+    const std::uint32_t runs =
+        menu_.contract.sees_latest() ? 32 + ticks_in(100) : 4 + ticks_in(100);
+    if (!takes_rare_draws() || !ShapeDraws(split_mix(seed_) + 45).one_in(runs)) return;
     const auto is_fault = [](const ScriptEntry& entry) { return entry.change.fault.has_value(); };
     const auto after_fault = std::find_if(script_.rbegin(), script_.rend(), is_fault).base();
     if (after_fault == script_.begin()) return;
@@ -131,7 +155,7 @@ class NetworkDraws : LagDraws {
       return entry.kind == ScriptEntry::Kind::kNetwork && entry.timing.count == 0;
     });
     std::uint32_t& wait_ms = heal == script_.end() ? gap_ : heal->timing.after_ms;
-    wait_ms = std::max(wait_ms, length.one_of(kOutagesMs));
+    wait_ms = std::max(wait_ms, draw_long_length());
   }
 
   /// One node gets the calls that were drawn for one client.
@@ -140,7 +164,7 @@ class NetworkDraws : LagDraws {
       return call->client == "A" && call->invocation.verb != ApiVerb::kOperation;
     });
     const std::string client = client_label(draws_.one_in(2) ? 0 : draws_.below(nodes_));
-    const bool restarts = has(FaultKind::kCrash) && restarts_after_writes(menu_, seed_);
+    const bool restarts = has(FaultKind::kCrash) && restarts_after_writes(menu_, plan_);
     gap_ = 2 * pace_.start_ms;
     for (ScriptEntry* const call : calls_) {
       if (has_one_client) call->client = client;
@@ -154,10 +178,10 @@ class NetworkDraws : LagDraws {
     }
   }
 
-  /// Seeds take turns, so that a short campaign has such a run. Costly ones are rarer.
+  /// Costly ones are rarer.
   [[nodiscard]] bool has_idle_time() const {
     const std::uint32_t period = std::clamp(ticks_in(pace_.longest_timer_ms) / 200, 48U, 256U);
-    return !is_real_time() && !aim_of(seed_) && seed_ % period == 23;
+    return takes_rare_draws() && one_seed_in(period, seed_, 1300);
   }
 
   [[nodiscard]] std::uint32_t long_outage_ms() {
@@ -168,30 +192,74 @@ class NetworkDraws : LagDraws {
                            : static_cast<std::uint32_t>(std::min<std::uint64_t>(ms, affordable));
   }
 
+  /// Seconds, or seldom hours, or a time that the contract lists.
+  [[nodiscard]] std::uint32_t draw_long_length() {
+    if (is_real_time()) return draws_.one_of(kRealTimeOutagesMs);
+    if (menu_.contract.has_own_durations() && draws_.one_in(2)) {
+      has_long_outage_ = true;
+      return own_duration_ms(menu_.contract, draws_);
+    }
+    const std::uint32_t ms = draws_.one_of(kOutagesMs);
+    return draws_.one_in(6) ? std::max(ms, long_outage_ms()) : ms;
+  }
+
+  [[nodiscard]] Outage draw_outage(bool is_long) {
+    using enum Outage::Writers;
+    Outage outage;
+    outage.calls_before = draws_.below(1 + calls_.size() / (draws_.one_in(2) ? 2 : 4));
+    outage.isolates = !draws_.one_in(is_long ? 2 : 8);
+    outage.writers = draws_.one_in(is_long ? 2 : 8) ? kAnywhere
+                     : draws_.one_in(4)             ? kAtAnotherNode
+                                                    : kOnBothSides;
+    outage.length_ms = is_long ? draw_long_length() : time_to_catch_up();
+    if (draws_.one_in(2)) outage.calls_after = std::min<std::size_t>(calls_.size() / 3, 8);
+    outage.ends_at_victim = !draws_.one_in(is_long ? 2 : 8);
+    return outage;
+  }
+
   /// The first half of the calls reaches all nodes, and the victim misses the second half.
-  void add_absence() {
-    const std::string client = client_label(other_than(victim_));
-    const auto add_in_turn = [&](std::size_t count) {
-      for (; count > 0; --count, calls_.pop_front()) {
-        calls_.front()->client = client;
-        calls_.front()->timing.wait_ms = pace_.patience_ms();
-        add(std::move(*calls_.front()));
-        gap_ = 1;
-      }
-    };
-    gap_ = 2 * pace_.start_ms;
-    add_in_turn(calls_.size() / 2);
-    gap_ = 1 + 2 * pace_.failover_ms;
-    if (needs_lag(menu_)) add_change({.target = NetworkChange::Target::kLag}, false);
-    isolate_victim();
-    gap_ = 1 + 2 * pace_.failover_ms;
-    add_in_turn(calls_.size());
+  [[nodiscard]] Outage draw_absence() {
     const std::uint64_t of_timers =
         2 * std::min<std::uint64_t>(pace_.longest_timer_ms,
                                     4 * kTicksOfALongOutage * pace_.shortest_timer_ms);
-    gap_ = static_cast<std::uint32_t>(
-        std::clamp<std::uint64_t>(of_timers, long_outage_ms(), kNetworkWaitMsMax));
+    return {.calls_before = calls_.size() / 2,
+            .isolates = true,
+            .writers = Outage::Writers::kAtAnotherNode,
+            .length_ms = static_cast<std::uint32_t>(
+                std::clamp<std::uint64_t>(of_timers, long_outage_ms(), kNetworkWaitMsMax))};
+  }
+
+  void add_calls_at(std::optional<std::uint32_t> node, std::size_t count) {
+    for (; count > 0 && !calls_.empty(); --count) {
+      if (node && can_move(*calls_.front())) calls_.front()->client = client_label(*node);
+      if (!is_in_turn_) {
+        add_calls(1);
+        continue;
+      }
+      calls_.front()->timing.wait_ms = pace_.patience_ms();
+      add(std::move(*calls_.front()));
+      calls_.pop_front();
+      gap_ = 1;
+    }
+  }
+
+  void add_outage(const Outage& outage) {
+    std::optional<std::uint32_t> other;
+    if (outage.writers != Outage::Writers::kAnywhere) other = other_than(victim_);
+    add_calls_at(is_in_turn_ ? other : std::nullopt, outage.calls_before);
+    if (is_in_turn_) gap_ = 1 + 2 * pace_.failover_ms;
+    if (is_in_turn_ && needs_lag(menu_)) add_change({.target = NetworkChange::Target::kLag}, false);
+    outage.isolates ? isolate_victim() : add_lasting_fault();
+    if (is_in_turn_) gap_ = 1 + 2 * pace_.failover_ms;
+    if (outage.writers == Outage::Writers::kOnBothSides)
+      add_calls_at(victim_, draws_.between(1, 4));
+    add_calls_at(other, calls_.size() - std::min(calls_.size(), outage.calls_after));
+    gap_ = outage.length_ms;
+    // A lease may have ended meanwhile.
+    if (!outage.ends_at_victim) add_calls(calls_.size() / 2);
     add_change({}, false);
+    if (outage.ends_at_victim) gap_ = time_to_catch_up();
+    add_calls_at(outage.ends_at_victim ? std::optional(victim_) : std::nullopt, calls_.size());
   }
 
   /// A small program: after a short setup, a node stops at one of the sends of its call. Other
@@ -224,13 +292,15 @@ class NetworkDraws : LagDraws {
     add_whole(draws_.below(3), false);
   }
 
-  /// Every timer fires before the last calls, also one that counts the ticks of another.
+  /// Every timer fires before the later calls, also one that counts the ticks of another. Those
+  /// are the last few, or most of the run with its faults.
   void add_around_idle_time() {
     constexpr std::uint32_t kMinuteMs = 61'000;
-    const auto last = calls_.end() - (std::ssize(calls_) + 3) / 4;
+    const bool follows_setup = draws_.one_in(2);
+    const auto last = calls_.end() - ((follows_setup ? 3 : 1) * std::ssize(calls_) + 3) / 4;
     const std::deque<ScriptEntry*> later(last, calls_.end());
     calls_.erase(last, calls_.end());
-    add_with_faults();
+    follows_setup ? add_calls(calls_.size()) : add_with_faults();
     rough_.reset();
     add_change({}, false);
     const double ms =
@@ -242,24 +312,9 @@ class NetworkDraws : LagDraws {
                         Datum::of_list({Datum::of_number(ms), Datum::of_boolean(false)})},
          .awaits = ScriptEntry::Await::kLag});
     calls_ = later;
-    add_calls(calls_.size());
-  }
-
-  /// One fault lasts for seconds, or for hours. Few calls follow it, since a later write may repair
-  /// its harm.
-  void add_outage(std::size_t calls_before) {
-    add_calls(calls_before);
-    add_lasting_fault();
-    add_calls(calls_.size() * draws_.between(2, 4) / 4);
-    gap_ = draws_.one_of(is_real_time() ? kRealTimeOutagesMs : kOutagesMs);
-    if (!is_real_time() && draws_.one_in(6)) gap_ = std::max(gap_, long_outage_ms());
-    if (!is_real_time() && menu_.contract.has_own_durations() && draws_.one_in(2)) {
-      gap_ = own_duration_ms(menu_.contract, draws_);
-      has_long_outage_ = true;
-    }
-    add_calls(calls_.size() / 2);
-    add_change({}, false);
-    add_calls(calls_.size());
+    if (!follows_setup) return add_calls(calls_.size());
+    add_with_faults();
+    draw_length_of_last_fault();
   }
 
   /// Most calls succeed, and a node misses so many writes that it may need a snapshot.
@@ -469,42 +524,46 @@ class NetworkDraws : LagDraws {
     gap_ = draws_.one_in(3) ? long_wait() : draws_.below(4);
   }
 
+  const Plan& plan_;
   bool has_long_outage_ = false;
+  bool is_in_turn_ = false;  // each call waits for the one before
 };
 
 }  // namespace
 
 // Such runs pay most where a call waits for messages.
-bool has_rough_links(const ApiMenu& menu, std::uint64_t seed) {
-  return menu.offer.network && !menu.offer.network->is_real_time && !aim_of(seed) &&
-         ShapeDraws(split_mix(seed) + 32).below(8) < (menu.network.call_ms > 0 ? 5U : 2U);
+bool has_rough_links(const ApiMenu& menu, const Plan& plan) {
+  return menu.offer.network && !menu.offer.network->is_real_time && !plan.turn &&
+         ShapeDraws(split_mix(plan.seed) + 32).below(8) < (menu.network.call_ms > 0 ? 5U : 2U);
 }
 
-bool has_absence(const ApiMenu& menu, std::uint64_t seed) {
-  if (!menu.offer.network || menu.offer.network->is_real_time || aim_of(seed)) return false;
+bool can_restart_after_writes(const ApiMenu& menu, FaultSet faults) {
+  return menu.offer.network && !menu.offer.network->is_real_time && menu.contract.restarts &&
+         faults.contains(FaultKind::kCrash);
+}
+
+std::uint32_t ticks_of_an_absence(const ApiMenu& menu) {
   const std::uint32_t tick = menu.network.shortest_timer_ms;
-  const std::uint64_t ticks =
-      tick == 0 ? 0 : kTicksOfALongOutage + (needs_lag(menu) ? kLagMs / tick : 0);
-  return seed % (16 + ticks / 400) == 12 && !restarts_after_writes(menu, seed);
+  if (tick == 0) return 0;
+  return static_cast<std::uint32_t>(kTicksOfALongOutage) + (needs_lag(menu) ? kLagMs / tick : 0);
 }
 
 FaultSet take_network_faults(const PlanOptions& options, const ApiMenu& menu, Plan& plan) {
   constexpr std::uint32_t kRunsPerCalmRun = 16;
   const FaultSet armed = faults_of(std::exchange(plan.faults, {}));
-  if (aim_of(plan.seed)) return armed;
+  if (plan.turn) return armed;
   // A campaign in real time has too few runs to leave faults out of any.
   if (menu.offer.network->is_real_time) return faults_of(options.faults);
-  if (restarts_after_writes(menu, plan.seed) || has_absence(menu, plan.seed))
+  if (restarts_after_writes(menu, plan) || kind_of(plan) == KindOfRun::kOverwrites)
     return faults_of(options.faults);
   // Errors and wrong results that need no fault are the easiest to understand.
   if (ShapeDraws(split_mix(plan.seed) + 12).one_in(kRunsPerCalmRun)) return {};
-  return has_rough_links(menu, plan.seed) ? faults_of(options.faults) : armed;
+  return has_rough_links(menu, plan) ? faults_of(options.faults) : armed;
 }
 
 void draw_network(ShapeDraws& draws, const ApiMenu& menu, FaultSet armed, bool is_sequential,
                   Plan& plan) {
-  plan.script =
-      NetworkDraws(draws, menu, armed, plan.seed).make(std::move(plan.script), is_sequential);
+  plan.script = NetworkDraws(draws, menu, armed, plan).make(std::move(plan.script), is_sequential);
   plan.converges = true;
 }
 

@@ -6,10 +6,11 @@
 #include <span>
 #include <utility>
 
-#include "harness/workload/plan/aim.h"
 #include "harness/workload/plan/script_rules.h"
+#include "harness/workload/plan/seed_turns.h"
 #include "harness/workload/plan/shape_draws.h"
 #include "harness/workload/table/call_draws.h"
+#include "harness/workload/table/kind_table.h"
 #include "harness/workload/table/network/network_offer.h"
 
 namespace causalcheck {
@@ -25,6 +26,8 @@ class NodeDraws {
       : menu_(menu),
         allowed_(allowed & default_network_faults(menu.offer)),
         is_sequential_(is_sequential),
+        is_targeted_(plan.turn.has_value()),
+        tours_options_(kind_of(plan) == KindOfRun::kOptionTour),
         seed_(plan.seed) {}
 
   CallScript make(CallScript given) && {
@@ -75,7 +78,7 @@ class NodeDraws {
                                ? FaultKind::kReorder
                                : FaultKind::kDelay;
     if (!menu_.offer.library.takes_points || menu_.offer.network->is_real_time || is_sequential_ ||
-        aim_of(seed_) || !allowed_.contains(kind) || !roughness_.one_in(5))
+        is_targeted_ || !allowed_.contains(kind) || !roughness_.one_in(5))
       return std::nullopt;
     const std::uint32_t ms = roughness_.one_of<3>({3, 10, 3 + menu_.network.failover_ms / 10});
     return NetworkChange{.fault = kind, .ms = static_cast<std::int32_t>(ms), .varies = true};
@@ -130,12 +133,10 @@ class NodeDraws {
 
   NodeMask some_nodes() { return draws_.between(1, (1U << nodes_) - 1); }
 
-  /// Seeds take turns, so that a short campaign has one. The gap of `tolerates` is that of an
-  /// option.
+  /// The gap of `tolerates` is that of an option.
   [[nodiscard]] bool has_outage() const {
     if (menu_.contract.tolerates == 0 || (allowed_ & kToleratedFaults).empty()) return false;
-    const std::optional<Aim> aim = aim_of(seed_);
-    return aim ? aim->goal == Aim::Goal::kOptions : seed_ % 3 == 1;
+    return is_targeted_ ? tours_options_ : one_seed_in(3, seed_, 700);
   }
 
   void add_outage() {
@@ -152,6 +153,8 @@ class NodeDraws {
   const ApiMenu& menu_;
   const FaultSet allowed_;
   const bool is_sequential_;
+  const bool is_targeted_;
+  const bool tours_options_;
   const std::uint64_t seed_;
   ShapeDraws draws_{split_mix(seed_) + 31};
   ShapeDraws roughness_{split_mix(seed_) + 42};

@@ -1,4 +1,4 @@
-"""Evidence is planned: aimed runs, a budget that runs on, and what a test says if something stays untested."""
+"""Evidence is planned: targeted runs, a budget that runs on, and what a test says if something stays untested."""
 
 import json
 import re
@@ -43,7 +43,7 @@ OTHERS = "increment enqueue dequeue ack nack length watch watchPrefix operation 
 NO_TIME = "--time 1ms"  # it is over before the store has answered its trial calls
 
 
-class AimedRunsTest(ProgramTest):
+class TargetedRunsTest(ProgramTest):
     def setUp(self) -> None:
         super().setUp()
         self.needs(shutil.which("node"), "node")
@@ -59,7 +59,7 @@ class AimedRunsTest(ProgramTest):
         return f"{SOURCE}/tests/matrix/store.js table {wrong} put get {rows}"
 
 
-class Aims(AimedRunsTest):
+class Targets(TargetedRunsTest):
     def test_the_first_run_finds_a_wrong_verb_and_its_seed_repeats_it(self) -> None:
         for verb in ("way", "expire", "deleteRange", "commit"):
             with self.subTest(verb):
@@ -110,7 +110,7 @@ class Aims(AimedRunsTest):
         self.assertEqual(self.fuzz("table.js", "--runs 4 --shard 1/2")["counts"]["runs"], 2)
 
 
-class Folders(AimedRunsTest):
+class Folders(TargetedRunsTest):
     JOURNAL = f"exec:python3 -B {SOURCE}/fixtures/api/journal.py"
 
     def setUp(self) -> None:
@@ -128,7 +128,7 @@ class Folders(AimedRunsTest):
         self.sh("causalcheck replay plan.json --times 1")
 
 
-class Gaps(AimedRunsTest):
+class Gaps(TargetedRunsTest):
     def test_an_id_does_not_depend_on_the_limit(self) -> None:
         for limit, declared, code in ((32, "long-values", 0), (300, "long-values", 0), (5000, "long-values", 0), (5000, "unusual-values", 2)):
             self.fuzz(self.table(LIMITED % limit), f"--runs 2 --strict --untested {declared}", code)
@@ -161,7 +161,7 @@ class Gaps(AimedRunsTest):
         self.fuzz(store, "--runs 2 --strict --untested 2-of-the-unusual-values,2-of-the-keys-of-the-family-long,more-than-500-keys")
 
 
-class Advice(AimedRunsTest):
+class Advice(TargetedRunsTest):
     def said(self, language: str, flags: str, code: int, variables: str = "", streams: str = "") -> str:
         return self.sh(f"{variables} causalcheck test --name t --again run --language {language} --seed 1 {FIND_ONLY} {flags} "
                        f"-- sh -c 'unset CAUSALCHECK_SERVE; exec node table.js <&3 >&4' {streams}", code)

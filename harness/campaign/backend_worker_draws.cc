@@ -1,0 +1,82 @@
+// The part of a BackendWorker that turns a seed into a plan.
+
+#include <fmt/format.h>
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "harness/campaign/backend_worker.h"
+#include "harness/support/text/words.h"
+#include "harness/workload/table/targets.h"
+
+namespace causalcheck {
+
+bool BackendWorker::draw(std::uint64_t seed) {
+  std::optional<PlanOptions> fewer_faults;
+  if (causes_ != nullptr && planner_ && !target_of(seed))
+    fewer_faults = causes_->repeated().with_fewer_faults(options_.plan, seed);
+  const PlanOptions& options = fewer_faults ? *fewer_faults : options_.plan;
+  plan_ = draw_run(options, seed);
+  takes_points_ = false;
+  choose_kind();
+  kind_ = plan_.kind;
+  if (!refusal_.empty()) return true;
+  may_hold_later_ = planner_ && kind_of(plan_) == KindOfRun::kSmallProgram;
+  if (folder_planner_) {
+    if (folder_planner_->is_too_large(options, plan_, options_.time.value_or(Time::max())))
+      return false;
+    if (folder_planner_->complete(options, plan_)) {
+      takes_points_ = !folder_planner_->records();
+      return true;
+    }
+  }
+  if (!planner_) return true;
+  std::string seen = planner_->complete(options, plan_);
+  if (!plan_.kind.empty()) kind_ = plan_.kind;
+  if (!seen.empty()) seen_in_survey_ = std::move(seen);
+  if (!seen_in_survey_.empty()) return true;
+  if (!fit_to_time()) return false;
+  takes_points_ = !is_at_scale(kind_of(plan_).value_or(KindOfRun::kMap));
+  if (causes_ != nullptr && is_of_api(plan_.script)) causes_->avoid(plan_);
+  return true;
+}
+
+void BackendWorker::choose_kind() {
+  const auto traits = [this] {
+    StoreTraits store = planner_ ? planner_->traits(options_.plan, plan_) : StoreTraits{};
+    store.is_in_folder = folder_planner_.has_value();
+    return store;
+  };
+  if (planner_ && !deck_) deck_.emplace(options_.plan, traits());
+  if (!deck_) return;
+  if (!deck_->cards().empty()) {
+    if (plan_.kind.empty())
+      plan_.kind = to_string(deck_->kind_of(plan_.seed, plan_.long_fault.has_value()));
+    return;
+  }
+  PlanOptions any = options_.plan;
+  any.kind.clear();
+  const KindDeck usual(any, traits());
+  std::vector<std::string> kinds;
+  for (const KindDeck::Card& card : usual.cards()) kinds.emplace_back(to_string(card.kind));
+  refusal_ = fmt::format(
+      "--kind: with these faults and flags, the store gets no run of the kind {}, but only {}; "
+      "docs/reference/budget.md says what each kind needs",
+      options_.plan.kind, listed(kinds));
+}
+
+// False if the script has to wait.
+bool BackendWorker::fit_to_time() {
+  const std::optional<Time> time = pace_.time_of_seed();
+  if (!time || !is_of_api(plan_.script) || plan_.long_fault || plan_.turn) return true;
+  if (pace_.prefers_short_scripts() && options_.plan.variety.value_or(Variety{}).events &&
+      is_long_script(plan_))
+    return false;
+  if (!options_.runs)
+    plan_.network_events_max = fit_.events_of_a_run(options_.time.value_or(*time));
+  is_shortened_ = fit_.fit(*time, plan_);
+  return true;
+}
+
+}  // namespace causalcheck

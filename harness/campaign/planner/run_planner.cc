@@ -1,0 +1,181 @@
+#include "harness/campaign/planner/run_planner.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "harness/campaign/evidence.h"
+#include "harness/campaign/unknown_reason.h"
+#include "harness/support/text/words.h"
+
+namespace causalcheck {
+namespace {
+
+using PlannedAction = RunPlanner::Step::Action;
+
+// Looking costs as much as a fast run, so after so many runs the intervals grow.
+constexpr std::uint64_t kRunsBetweenLooks = 16;
+constexpr Time kTimeOfAnySeed = std::chrono::seconds(2);
+
+}  // namespace
+
+RunPlanner::RunPlanner(const CampaignOptions& options, const WorkClock& clock, bool is_guided)
+    : options_(options), clock_(clock), is_guided_(is_guided), jobs_(options.jobs) {}
+
+// Trial calls take nothing from a default budget, and at most half of a time that is set.
+bool RunPlanner::is_late() const {
+  if (!options_.time) return false;
+  const Time trials = time_in_trials_;
+  if (options_.max_time && clock_.elapsed() >= *options_.max_time) return true;
+  return clock_.work() >= (options_.max_time
+                               ? trials + *options_.time
+                               : std::max(*options_.time, trials + *options_.time / 2));
+}
+
+BudgetPhase RunPlanner::phase(bool has_seeds) const {
+  if (!has_seeds) return BudgetPhase::kAfterSeeds;
+  if (has_begun_ && is_late()) return BudgetPhase::kOvertime;
+  return !options_.time || clock_.work() < *options_.time / 4 ? BudgetPhase::kEarly
+                                                              : BudgetPhase::kUnderWay;
+}
+
+// One seed alone repeats a run, and counted shards get their evidence together.
+bool RunPlanner::makes_targeted_runs() const {
+  return options_.plans_evidence && !is_guided_ && options_.plan.kind.empty() &&
+         !(options_.runs && (options_.runs == 1 || options_.shards > 1));
+}
+
+RunPlanner::Step RunPlanner::next(std::uint32_t number, const PlannedWorker& worker, bool has_seeds,
+                                  CampaignSummary& summary) {
+  const bool is_out_of_time =
+      has_begun_ && is_late() && !(options_.max_time && clock_.elapsed() < *options_.max_time);
+  Step step{PlannedAction::kOutOfTime};
+  if (!is_out_of_time) {
+    step = plan_step(number, worker, phase(has_seeds), summary);
+  } else if (has_seeds && !has_ordinary_run_) {
+    step = {PlannedAction::kNextSeed};
+  }
+  has_begun_ = true;
+  if (step.action == PlannedAction::kNextSeed) has_ordinary_run_ = true;
+  if (worker.pace == nullptr) return step;
+  // Long scripts wait during the first runs, and while short ones make up the minimum of runs.
+  const bool prefers_short = step.kind && is_short_script(*step.kind) &&
+                             usual_runs(summary) < kRunsOfATableMin &&
+                             (clock_.work() - time_in_trials() < *options_.time / 5 || is_late());
+  worker.pace->follow(clock_);
+  worker.pace->begin_seed(time_of_seed(step), prefers_short);
+  return step;
+}
+
+RunPlanner::Step RunPlanner::plan_step(std::uint32_t number, const PlannedWorker& worker,
+                                       BudgetPhase phase, CampaignSummary& summary) {
+  Job& job = jobs_[number];
+  Evidence evidence;
+  if (makes_targeted_runs()) {
+    const bool wants_small = wants_small_program(options_, summary, phase);
+    if (!wants_small || !lacks_first_small_programs(options_, summary))
+      evidence = look_at_evidence(job, worker, phase, summary);
+    if (evidence.target || wants_small) {
+      const Target target = evidence.target.value_or(Target{KindOfRun::kSmallProgram});
+      const std::uint64_t own = summary.aimed_runs[target.name()]++;
+      const std::uint64_t turn = evidence.target ? evidence.turn : own * options_.jobs + number;
+      return {PlannedAction::kTargetedRun,
+              targeted_seed(target, turn, options_.first_seed + options_.shard)};
+    }
+  }
+  if (phase == BudgetPhase::kAfterSeeds) return {};
+  return choose_seed(job, worker.deck, phase == BudgetPhase::kOvertime, evidence, summary);
+}
+
+RunPlanner::Evidence RunPlanner::look_at_evidence(Job& job, const PlannedWorker& worker,
+                                                  BudgetPhase phase,
+                                                  const CampaignSummary& summary) {
+  if (phase == BudgetPhase::kEarly && (worker.targets != TargetSupport::kScripts || options_.runs))
+    return {};
+  const bool is_extra = phase == BudgetPhase::kOvertime || phase == BudgetPhase::kAfterSeeds;
+  const bool follows_target = std::exchange(job.follows_target, false);
+  if (!is_extra && !follows_target && summary.runs < job.next_look) return {};
+  job.next_look = summary.runs + summary.runs / kRunsBetweenLooks;
+
+  const std::lock_guard lock(mutex_);
+  job.summary = summary;
+  CampaignSummary all;
+  for (const Job& one : jobs_) all.merge(one.summary);
+  if (is_extra && !can_still_hold(all)) return {.can_hold = false};
+  const std::optional<Target> target = wanted_target(
+      options_.plan, all, worker.targets, phase, worker.deck != nullptr && worker.deck->can_race());
+  if (!target) {
+    return {.wants_seeds = wants_more_seeds(options_.plan, all, phase),
+            .wants_short_runs = is_extra && has_few_runs(all)};
+  }
+  const std::uint64_t turn = attempts_at(*target, all);
+  // A target that may be hopeless takes turns with the ordinary seeds.
+  if (!is_extra && follows_target && turn >= kPromptAttempts) return {};
+  ++job.summary.aimed_runs[target->name()];
+  job.follows_target = true;
+  return {.target = target, .turn = turn};
+}
+
+RunPlanner::Step RunPlanner::choose_seed(Job& job, const KindDeck* deck, bool is_over,
+                                         const Evidence& evidence, const CampaignSummary& summary) {
+  const bool goes_on = !is_over || evidence.wants_seeds || !has_ordinary_run_;
+  const bool may_leave_out_seeds =
+      options_.time && !options_.runs && options_.plan.long_faults.one_in == 0;
+  if (!may_leave_out_seeds || deck == nullptr || deck->cards().empty())
+    return {goes_on ? PlannedAction::kNextSeed : PlannedAction::kEnd};
+
+  const std::lock_guard lock(mutex_);
+  if (!shares_) shares_.emplace(deck_.emplace(*deck), earlier_);
+  if (is_over && evidence.can_hold && options_.plans_evidence) {
+    // Small programs have taken two thirds of the work.
+    job.kind = shares_->next_owed(*options_.time / (summary.coverage.small_steps > 0 ? 3 : 1));
+  }
+  if (!job.kind && !goes_on) return {};
+  if (!job.kind) job.kind = shares_->next(evidence.wants_short_runs);
+  shares_->begin_seed(*job.kind);
+  return {.action = PlannedAction::kNextSeed, .kind = job.kind, .deck = &*deck_};
+}
+
+// A soak run or a sweep of errors takes as long as it is given, so it gets what its kind will soon
+// be behind. Early in a campaign, a longer one would delay what short runs find at once.
+std::optional<Time> RunPlanner::time_of_seed(const Step& step) {
+  if (!options_.time || step.action != PlannedAction::kNextSeed) return std::nullopt;
+  const Time work = clock_.work() - time_in_trials();
+  Time time = *options_.time - work;
+  if (step.kind && is_at_scale(*step.kind) && options_.max_time)
+    time = *options_.max_time - clock_.elapsed();
+  if (step.kind == KindOfRun::kLife || step.kind == KindOfRun::kIoErrors) {
+    const Time soon = std::min(2 * (work + kTimeOfAnySeed), *options_.time);
+    const std::lock_guard lock(mutex_);
+    time = shares_->lack_of(*step.kind, soon * options_.jobs) / options_.jobs;
+  }
+  return std::max(time, kTimeOfAnySeed);
+}
+
+void RunPlanner::end_step(std::uint32_t number, const PlannedWorker& worker, bool has_run) {
+  if (worker.pace == nullptr) return;
+  time_in_trials_ = std::max(time_in_trials(), worker.pace->time_in_trials());
+  if (const std::optional<KindOfRun> kind = std::exchange(jobs_[number].kind, std::nullopt)) {
+    const std::lock_guard lock(mutex_);
+    shares_->end_seed(*kind, worker.pace->spent_on_seed(), has_run);
+  }
+}
+
+void estimate_time_needed(CampaignResult& result, Time spent) {
+  const auto more = time_for_evidence(result.summary, spent);
+  if (!more || result.verdict.verdict != Verdict::kUnknown) return;
+  result.time_needed = *more;
+  std::string& why = result.verdict.why;
+  // A gap that more time closes should not be declared.
+  if (const auto reason = unknown_reason(result.summary);
+      reason && reason->cause == UnknownReason::Cause::kGaps) {
+    why = "the time ended before these were tested: " +
+          listed(untested_for_lack_of_time(result.summary));
+  }
+  why += fmt::format("; it needs about {} s more, so use --time {}s", more->count(),
+                     std::chrono::ceil<std::chrono::seconds>(result.elapsed + *more).count());
+}
+
+}  // namespace causalcheck
