@@ -27,7 +27,8 @@ bool BackendWorker::draw(std::uint64_t seed) {
     if (folder_planner_->is_too_large(options, plan_, options_.time.value_or(Time::max())))
       return false;
     if (folder_planner_->complete(options, plan_)) {
-      takes_points_ = !folder_planner_->records();
+      kind_ = plan_.kind;
+      takes_points_ = !folder_planner_->records() && kind_of(plan_) != KindOfRun::kErrorSweep;
       return true;
     }
   }

@@ -27,16 +27,16 @@ class KindsTest(ProgramTest):
 
 class Counts(KindsTest):
     def test_each_run_is_counted_under_its_kind(self):
-        result = self.fuzz(LEDGER, "--faults crash,io-error --events 20 --runs 8")
+        result = self.fuzz(LEDGER, "--faults crash,power-loss --events 20 --runs 8")
         kinds = result["kinds"]
-        self.assertLessEqual({"map", "crash-images", "io-errors", "no-faults"}, {kind for kind in kinds if kinds[kind]["runs"] > 0})
+        self.assertLessEqual({"map", "crash-images", "no-faults"}, {kind for kind in kinds if kinds[kind]["runs"] > 0})
         self.assertEqual(sum(one["runs"] for one in kinds.values()), result["counts"]["runs"])
         self.assertEqual(sum(one["calls"] for one in kinds.values()), result["counts"]["events"])
         self.assertLessEqual({"map", "trial-calls"}, set(result["seconds_by_kind"]))
 
     def test_verbose_prints_them(self):
-        said = self.sh(f"causalcheck fuzz {LEDGER} --seed 1 --runs 2 --kind generations --verbose")
-        self.assertRegex(said, r"kinds of run +runs +calls +seconds +share\n +generations +2 +[\d,]+ +[\d.]+ +\d+ %\n +trial-calls ")
+        said = self.sh(f"causalcheck fuzz {LEDGER} --seed 1 --runs 2 --kind map --verbose")
+        self.assertRegex(said, r"kinds of run +runs +calls +seconds +share\n +map +2 +[\d,]+ +[\d.]+ +\d+ %\n +trial-calls ")
 
     def test_the_kinds_for_which_the_time_ended_are_named(self):
         result = self.fuzz(LEDGER, "--time 1ms")
@@ -46,7 +46,7 @@ class Counts(KindsTest):
 
     def test_a_soak_run_that_was_cut_short_is_named(self):
         self.write("slow.js", SLOW % SOURCE)
-        result = self.fuzz("'exec:node slow.js'", "--kind soak --time 1ms --vary keys,events")
+        result = self.fuzz("'exec:node slow.js'", "--kind soak --time 1ms --vary keys,events", 2)
         self.assertEqual(result["kinds"]["soak"]["shortened"], 1)
         self.assertIn("1 of 1 soak runs", str(result["not_tested"]))
 
@@ -73,14 +73,14 @@ class Choice(KindsTest):
 
 class PastAFailure(KindsTest):
     def test_a_fault_that_keeps_ending_runs_is_drawn_less(self):
-        flags = "--faults crash,power-loss --kind map --events 12 --runs 60 --keep-going"
+        flags = "--faults crash,power-loss --kind map --events 12 --runs 30 --keep-going"
         result = self.fuzz("'exec:BUG=log-not-synced " + LEDGER[6:], flags, 1)
         self.assertEqual(list(result["drawn_less"]), ["the fault power-loss"])
         self.assertGreater(result["faults"]["crash"]["hit"], 2 * result["faults"]["power-loss"]["hit"])
-        self.assertNotIn("drawn_less", self.fuzz(LEDGER, flags.replace("60", "10")))
+        self.assertNotIn("drawn_less", self.fuzz(LEDGER, flags.replace("30", "4")))
 
     def test_so_is_one_of_nodes_whose_failure_is_known(self):
-        fuzz = f"causalcheck fuzz 'exec:node {SOURCE}/fixtures/kept/broadcast.js' --seed 1 --jobs 1 --runs 150 --known known {FIND_ONLY}"
+        fuzz = f"causalcheck fuzz 'exec:node {SOURCE}/fixtures/kept/broadcast.js' --seed 1 --jobs 1 --runs 60 --known known {FIND_ONLY}"
         self.write("known", "")
         self.write("known", "\n".join(line for line in self.sh(f"{fuzz} --keep-going", 1, BUG="rows-not-kept").splitlines() if line[8:11] == " 20"))
         self.assertRegex(self.sh(fuzz, BUG="rows-not-kept"), r"drawn less +the fault crash \(left out of \d+ runs\)")

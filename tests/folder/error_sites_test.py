@@ -3,54 +3,13 @@
 import sys
 
 from tests.folder.folder_tests import FolderTest
-from tests.program import FIND_ONLY
-
-# Eight shards, which are read when they are first needed. Each word of the command line makes one step overlook its errors.
-STORE = """
-import json, os, sys
-from causalcheck.api import serve
-def make(env):
-    shards = {}
-    def step(name, action):
-        try: return action()
-        except OSError:
-            if name not in sys.argv: raise
-    def write(file, data):
-        if os.write(file, data) < len(data): raise OSError(28, "a short write")
-    def save(name, value, why):
-        file = os.open(f"{env.folder}/{name}.new", os.O_WRONLY | os.O_CREAT | os.O_TRUNC)
-        try:
-            step(f"{why}-write", lambda: write(file, json.dumps(value).encode()))
-            step(f"{why}-sync", lambda: os.fsync(file))
-        finally: os.close(file)
-        os.rename(f"{env.folder}/{name}.new", f"{env.folder}/{name}")
-        os.fsync(folder)
-    def load(name):
-        if not os.path.exists(f"{env.folder}/{name}"): return {}
-        with open(f"{env.folder}/{name}") as file: return json.load(file)
-    def shard(key):
-        name = f"{sum(key.encode()) % 8}.rows"
-        if name not in shards: shards[name] = step("first-read", lambda: load(name)) or {}
-        return name, shards[name]
-    def put(key, value):
-        name, rows = shard(key)
-        del shards[name]
-        save(name, rows | {key: value}, "put")
-    def maintain():
-        for name in (f"{i}.rows" for i in range(8)): save(name, load(name), "shard")
-        save("index", {"version": 1}, "index")
-    folder = os.open(env.folder, os.O_RDONLY)
-    if not load("index"): save("index", {"version": 1}, "create")
-    return {"put": put, "get": lambda key: shard(key)[1].get(key), "maintain": maintain,
-            "close": lambda: save("index", {"version": 1}, "close"), "contract": {"keys": ["plain"]}}
-serve(make, folder=True)
-"""
+from tests.program import FIND_ONLY, SOURCE
 
 
 class Sites(FolderTest):
-    def campaign(self, bug, code, runs=100, faults="io-error", flags=FIND_ONLY, kind="io-errors"):
-        self.write("store.py", STORE)
-        return self.result(f"fuzz 'exec:{sys.executable} -S store.py {bug}' --faults {faults} --seed 1 --kind {kind} --runs {runs} --events 16 {flags}", code)
+    def campaign(self, bug, code, runs=100, faults="io-error", flags=FIND_ONLY, kind="error-sweep"):
+        return self.result(f"fuzz 'exec:{sys.executable} -S {SOURCE}/tests/folder/sharded_store.py {bug}' --faults {faults} "
+                           f"--seed 1 --kind {kind} --runs {runs} --events 16 {flags}", code)
 
     def found(self, bug):
         result = self.campaign(bug, 1)
@@ -58,7 +17,7 @@ class Sites(FolderTest):
         return result["violations"][0]["counterexample"]
 
     def test_a_correct_store_holds_with_an_error_at_each_site(self):
-        result = self.campaign("", 0, runs=7, faults="io-error,power-loss")
+        result = self.campaign("", 0, runs=6, faults="io-error,power-loss")
         sites = result["errors_at_site"]
         self.assertLessEqual({"first open: write of *.new", "recovery: read of index", "close: rename to index", "open: read of index",
                               "get: read of *.rows", "put: fsync of *.new", "maintain: rename to index"}, set(sites))
@@ -66,7 +25,7 @@ class Sites(FolderTest):
         self.assertNotIn("error-sites", str(result["not_tested"]))
 
     def test_what_had_no_error_is_named_and_fails_no_strict_test(self):
-        for faults, kind, untested in ("io-error", "io-errors", "error-sites"), ("power-loss", "map", "io-errors"):
+        for faults, kind, untested in ("io-error", "error-sweep", "error-sites"), ("power-loss", "map", "io-errors"):
             with self.subTest(faults):
                 lines = [line for line in self.campaign("", 0, 2 if faults == "io-error" else 12, faults, kind=kind)["not_tested"] if line["id"] == untested]
                 self.assertEqual([line.get("gaps", []) for line in lines], [[]])

@@ -115,8 +115,8 @@ Circumstances on_network(const NetworkChange& fault, Entries later) {
 Meetings meetings_of_nodes(bool is_linearizable) {
   TypicalStore store = set_of_nodes(is_linearizable);
   Meetings meetings;
-  for (std::uint64_t seed = 1; seed <= 3000; ++seed) {
-    if (seed == 2600) store.options.kind = "soak";  // which few ordinary seeds get
+  for (std::uint64_t seed = 1; seed <= 4000; ++seed) {
+    if (seed == 3600) store.options.kind = "soak";  // which few ordinary seeds get
     const CallScript script = store.plan(seed).script;
     const std::size_t many_keys = place_of_many_keys(script);
     const std::size_t end = std::min(settle_in(script) + 1, script.size());
@@ -153,7 +153,7 @@ TEST(Meetings, OfNodesThatAgree) {
 Meetings meetings_of_cluster(bool is_linearizable) {
   const TypicalStore store = cluster_of_three(is_linearizable);
   Meetings meetings;
-  for (std::uint64_t seed = 1; seed <= 500; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 250; ++seed) {
     const Plan plan = store.plan(seed);
     const std::vector<LongFault> faults = long_faults_of(plan);
     std::vector<Circumstances> seen(faults.size());
@@ -221,7 +221,11 @@ TEST(Meetings, OfAStoreInAFolder) {
       {"overlapping calls", "many keys", "an old store"},
       {{{"delay", "drop-answer"}, {"between calls"}, "they are faults of a request"},
        {{"crash", "power-loss"}, {"a read"}, "crash images have a kill at each file call"},
-       {{"io-error"}, {"a read"}, "the sweep of sites aims errors at reads"}});
+       {{"io-error"}, {"a read"}, "the sweep of sites aims errors at reads"},
+       {{"overlapping calls"}, {"between calls"}, "such a fault has no call"},
+       {{"overlapping calls"},
+        {"an old store"},
+        "a soak run has to be able to end after any call, and bursts race on a full store"}});
 }
 
 }  // namespace

@@ -146,7 +146,7 @@ std::optional<Time> RunPlanner::time_of_seed(const Step& step) {
   Time time = *options_.time - work;
   if (step.kind && is_at_scale(*step.kind) && options_.max_time)
     time = *options_.max_time - clock_.elapsed();
-  if (step.kind == KindOfRun::kLife || step.kind == KindOfRun::kIoErrors) {
+  if (step.kind == KindOfRun::kLife || step.kind == KindOfRun::kErrorSweep) {
     const Time soon = std::min(2 * (work + kTimeOfAnySeed), *options_.time);
     const std::lock_guard lock(mutex_);
     time = shares_->lack_of(*step.kind, soon * options_.jobs) / options_.jobs;

@@ -100,6 +100,23 @@ std::vector<CallScript> with_shorter_call(const CallScript& script, std::size_t 
   return one;
 }
 
+/// None if there are many.
+std::set<Datum> deleted_keys(const CallScript& script) {
+  std::set<Datum> keys;
+  for (const ScriptEntry& entry : script) {
+    if (entry.invocation.verb == ApiVerb::kDelete) keys.insert(entry.invocation.arguments.at(0));
+  }
+  return keys.size() > kFewKeysMax ? std::set<Datum>() : keys;
+}
+
+CallScript without_calls_on(const Datum& key, CallScript script) {
+  std::erase_if(script, [&key](const ScriptEntry& entry) {
+    const Invocation& call = entry.invocation;
+    return row_of(call.verb).reach == ApiReach::kKey && call.arguments.at(0) == key;
+  });
+  return script;
+}
+
 /// Such a plan with fewer calls, with gets in place of its last read, and with plain keys and
 /// values, as far as it still `fails`.
 /// `wrong_place` is that of the call that was wrong in the last plan that failed.
@@ -158,6 +175,10 @@ Plan plainest_failure(Plan plan, const std::function<bool(const Plan&)>& fails,
     attempt(without(without(plan.script, wrong + 1, plan.script.size()), last, wrong - last));
   }
   trials = std::min(trials, kTrialsMax / 2);
+  // Where the number of rows matters, a put can go only together with the delete of its key.
+  for (const Datum& key : deleted_keys(plan.script)) {
+    if (size() > 0) attempt(without_calls_on(key, plan.script));
+  }
   drop_calls();
   // A limit or a long list may be all that keeps many keys in the script.
   if (keys_written_in(plan.script) > kFewKeysMax) {

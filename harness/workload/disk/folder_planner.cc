@@ -183,20 +183,22 @@ bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
   if (has_broken && !suspect_refusal_.empty()) known_refusals_.insert(suspect_refusal_);
   stage_ = Stage::kDone;
   tour_.reset();
+  using enum KindOfRun;
   const std::optional<KindOfRun> kind = kind_of(plan);
-  if (kind != KindOfRun::kCrashImages && kind != KindOfRun::kIoErrors && kind != KindOfRun::kLife)
+  if (kind != kCrashImages && kind != kIoErrors && kind != kErrorSweep && kind != kLife)
     return false;
   choose_menu(options, plan);
   kinds_ = faults_of(options.faults) & kWithImages;
-  if (kind == KindOfRun::kCrashImages) {
+  if (kind == kCrashImages) {
     plain_menu_.pools.keys_max = kKeysOfAPlainImage;
     if (begin_round(plan)) return true;
     plan.kind.clear();
     return false;
   }
-  if (kind == KindOfRun::kIoErrors) {
+  if (kind == kErrorSweep && begin_sweep(plan)) return true;
+  if (kind != kLife) {
+    plan.kind = to_string(kIoErrors);
     draw_script(faults_of(options.faults) & (kCuts | FaultSet{FaultKind::kIoError}), plan);
-    if (!is_plain()) stage_ = Stage::kErrors;
     return true;
   }
   draw_script(faults_of(plan.faults) & kFaultsOfFolder, plan);
@@ -335,7 +337,7 @@ bool FolderPlanner::has_room_for_sweep() const {
 bool FolderPlanner::begin_sweep(Plan& plan) {
   sweep_runs_ = 0;
   swept_for_ = {};
-  if (!has_room_for_sweep()) return false;
+  if (is_plain() || !has_room_for_sweep()) return false;
   ShapeDraws draws(split_mix(plan.seed) + 13);
   stage_ = Stage::kSweeps;
   if (!draw_image_script(plan, draw_length(draws), draws)) {
@@ -412,7 +414,6 @@ Attempt<bool> FolderPlanner::go_on(Plan& plan, const History& history,
     return true;
   }
   if (stage == Stage::kContinues) return !is_stopped() && take_next_run(plan);
-  if (stage == Stage::kErrors) return !is_stopped() && begin_sweep(plan);
   if (stage == Stage::kSweeps) return !is_stopped() && go_on_with_sweep(plan);
   if (stage != Stage::kRecords) return false;
   continuations_.clear();

@@ -24,8 +24,8 @@ namespace causalcheck {
 
 /// Turns some seeds into scripts for a store in a folder (docs/reference/disks.md).
 ///
-/// A long life makes the store old and full, and another kind has many I/O errors. That one is
-/// followed by runs of an ErrorSweep. A recorded run is short, and afterwards the store opens the
+/// A long life makes the store old and full, and another kind has many I/O errors. A third
+/// makes the runs of an ErrorSweep. A recorded run is short, and afterwards the store opens the
 /// folders that faults could have left at each of its file calls. That only finds suspects: the
 /// worst becomes an ordinary run, which the checkers judge. Without a suspect, a few torn folders
 /// become runs that write after the recovery, and a few kills become runs in which a power loss
@@ -92,7 +92,6 @@ class FolderPlanner {
     kConfirms,
     kForces,
     kContinues,
-    kErrors,
     kSweeps
   };
 

@@ -77,16 +77,15 @@ void CallDraws::add_calls(WatchDraws* watches) {
     // A store is new only once in a run, and creates or loads its state then.
     const bool is_new =
         plan_.script.empty() || plan_.script.back().invocation.verb == ApiVerb::kReopen;
+    const std::size_t before = plan_.script.size();
     if (layout_.overlaps && (is_new ? !draws_.one_in(4) : draws_.one_in(3))) {
       add_race();
-      continue;
-    }
-    const std::size_t before = plan_.script.size();
-    const ClientId client = layout_.has_several_clients ? draws_.below(plan_.clients) : 0;
-    if (watches != nullptr && draws_.one_in(2)) {
-      watches->add_some();
-    } else {
+    } else if (const ClientId client =
+                   layout_.has_several_clients ? draws_.below(plan_.clients) : 0;
+               watches == nullptr || !draws_.one_in(2)) {
       add_next_call(client_label(client));
+    } else {
+      watches->add_some();
     }
     if (plan_.script.size() > before) faults_.after_call();
   }

@@ -111,7 +111,12 @@ Share of_images(const Setting& s) {
 
 Share of_io_errors(const Setting& s) {
   return only_if(s.is_on_disk() && s.faults.contains(FaultKind::kIoError),
-                 {(s.faults & kWithImages).empty() ? 700U : 450U, 300});
+                 {(s.faults & kWithImages).empty() ? 400U : 300U, 200});
+}
+
+Share of_error_sweeps(const Setting& s) {
+  return only_if(of_io_errors(s).share > 0 && s.table != nullptr && s.table->offer.takes_stretches,
+                 {(s.faults & kWithImages).empty() ? 700U : 400U, 500});
 }
 
 // A run that starts the store again takes as long as dozens that do not.
@@ -174,8 +179,10 @@ constexpr auto kRows = std::to_array<Row>({
      at_scale<kSizes>},
     {kCrashImages, "crash-images", "a folder with `crash`, `power-loss` or `corruption`",
      "opens the folders that a fault could have left at each file call", of_images},
-    {kIoErrors, "io-errors", "a folder with `io-error`",
-     "fails random file calls, and then aims an error at each site", of_io_errors},
+    {kIoErrors, "io-errors", "a folder with `io-error`", "fails a file call at every third write",
+     of_io_errors},
+    {kErrorSweep, "error-sweep", "a table in a folder with `io-error`",
+     "aims an error at each site of the store's file calls", of_error_sweeps},
     {kNoFaults, "no-faults", "a folder with `crash` or `power-loss`",
      "is short and has no faults, which makes it much quicker than the others", of_no_faults},
     {kCascade, "cascade", "older adapters",

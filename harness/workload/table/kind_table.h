@@ -38,6 +38,7 @@ enum class KindOfRun : std::uint8_t {
   kSizes,
   kCrashImages,
   kIoErrors,
+  kErrorSweep,
   kNoFaults,
   kCascade,
   // These come on top of the ordinary seeds; see targets.h.
