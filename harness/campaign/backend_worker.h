@@ -138,7 +138,9 @@ class BackendWorker final : public Worker {
   RunResult run() override {
     if (abandoned())
       return {.failure = RunFailure{RunFailure::Kind::kOverdue, "a call never returned"}};
-    if (!refusal_.empty()) return {.failure = RunFailure{RunFailure::Kind::kMisuse, refusal_}};
+    if (!refusal_.empty())
+      return {.failure = RunFailure{
+                  .kind = RunFailure::Kind::kMisuse, .text = refusal_, .is_bad_argument = true}};
     const auto run_plan = [&] {
       return runs_ == nullptr ? run_again(runner(), plan_, recorded_.calls())
                               : runner().run(runs_->plan(), runs_->guide());

@@ -41,6 +41,7 @@ struct RunFailure {
   Kind kind = Kind::kInternal;
   std::string text{};
   bool is_livelock = false;
+  bool is_bad_argument = false;  // of kMisuse: the options ask for what the store cannot have
 };
 
 /// What the harness can and cannot put a backend through. The same for all its runs.

@@ -61,7 +61,7 @@ class Scale(SegmentsTest):
         for words, kind in ("text-order", GENERATIONS), ("split-header", BLOCK_ENDS), ("whole-buffer", SIZES), ("huge-record", SIZES):
             with self.subTest(words):
                 self.assertIn("crash", (self.artifact(self.run_seed(words, kind, 1, "--faults crash")) / "report.txt").read_text())
-                self.run_seed("", seed, 0, "--faults crash")
+                self.run_seed("", kind, 0, "--faults crash")
 
     def expect_hint(self, words):
         self.assertIn("large values: put(", str(self.run_seed(words, SIZES, 0, "--faults none --strict")["not_tested"]))

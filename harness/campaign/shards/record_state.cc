@@ -78,7 +78,7 @@ CAUSALCHECK_STORED(ValueOutcomes, 0, accepted, longest_accepted, refused, shorte
 CAUSALCHECK_STORED(TestReach, 0, unsupported, cuts_clients_only, faults_above_adapter, on_threads,
                    fails_over, simulated, owns_folder, has_network, has_seeded_threads);
 CAUSALCHECK_STORED(RunLimits, 0, max_error_ppm, call_timeout, stall_timeout, strict, untested);
-CAUSALCHECK_STORED(RunFailure, 2, kind, text, is_livelock);
+CAUSALCHECK_STORED(RunFailure, 2, kind, text, is_livelock, is_bad_argument);
 CAUSALCHECK_STORED(Replays, 2, fails, tries);
 CAUSALCHECK_STORED(BrokenGuarantee, 4, guarantee, sentence, kind, explanation);
 CAUSALCHECK_STORED(GuaranteeExamples, 2, seeds, lowest);

@@ -76,7 +76,7 @@ ExitCode exit_code_of(const RunFailure& failure) {
   switch (failure.kind) {
     case RunFailure::Kind::kBackend:
     case RunFailure::Kind::kMisuse:
-      return ExitCode::kBackend;
+      return failure.is_bad_argument ? ExitCode::kBadArguments : ExitCode::kBackend;
     case RunFailure::Kind::kOverdue:
       return ExitCode::kUnknown;
     case RunFailure::Kind::kInternal:

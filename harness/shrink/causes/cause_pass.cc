@@ -100,6 +100,20 @@ std::vector<CallScript> with_shorter_call(const CallScript& script, std::size_t 
   return one;
 }
 
+/// The steps of a short batch can then be dropped one by one.
+std::vector<CallScript> with_bulk_writes_spelled_out(const CallScript& script) {
+  if (keys_written_in(script) > kFewKeysMax) return {};
+  CallScript plain;
+  for (const ScriptEntry& entry : script) {
+    const bool is_bulk = entry.writes() && row_of(entry.invocation.verb).group == ApiGroup::kBulk;
+    for (const Invocation& call :
+         is_bulk ? as_plain_calls(entry.invocation) : std::vector{entry.invocation})
+      plain.emplace_back(entry).invocation = call;
+  }
+  if (plain == script) return {};
+  return {std::move(plain)};
+}
+
 /// None if there are many.
 std::set<Datum> deleted_keys(const CallScript& script) {
   std::set<Datum> keys;
@@ -175,6 +189,7 @@ Plan plainest_failure(Plan plan, const std::function<bool(const Plan&)>& fails,
     attempt(without(without(plan.script, wrong + 1, plan.script.size()), last, wrong - last));
   }
   trials = std::min(trials, kTrialsMax / 2);
+  try_first(with_bulk_writes_spelled_out(plan.script));
   // Where the number of rows matters, a put can go only together with the delete of its key.
   for (const Datum& key : deleted_keys(plan.script)) {
     if (size() > 0) attempt(without_calls_on(key, plan.script));
