@@ -88,7 +88,7 @@ struct Workload {
 /// Environment variables that matter to a backend, by name. Whoever makes the backend sets them.
 using Environment = std::map<std::string, std::string>;
 
-inline constexpr std::uint32_t kSimulationRules = 2;
+inline constexpr std::uint32_t kSimulationRules = 3;
 
 inline constexpr std::uint32_t kLongFaultPicks = 840;
 inline constexpr std::uint32_t kLongFaultMaxMs = 600'000;
@@ -185,6 +185,7 @@ struct Plan {
   bool interrupts_calls = false;
   /// The rules under which a simulation recorded `choices`. A plan without choices follows
   /// kSimulationRules. Since 2, the script's faults hit storage calls, and the run has an ending.
+  /// Since 3, a lost response of a simulated S3 may be a 500.
   std::uint32_t simulation_rules = 1;
   /// What a store in a folder has not synced stays so when its process ends, and a later power loss
   /// can take it. That is so in any plan without choices; for older plans it becomes durable.

@@ -65,9 +65,9 @@ struct ScriptSize {
 /// Empty if it can.
 [[nodiscard]] std::string_view misfit_of_network(const Plan& plan, bool has_nodes);
 
-/// Whether a simulation of `plan` has to follow the rules of an earlier release.
+/// Whether a simulation of `plan` has to follow the rules of the first release that had them.
 [[nodiscard]] inline bool has_older_simulation(const Plan& plan) {
-  return plan.choices && plan.simulation_rules < kSimulationRules;
+  return plan.choices && plan.simulation_rules == 1;
 }
 
 /// Gives `plan` the clients, topics and armed faults that its script needs.
