@@ -348,6 +348,7 @@ causalcheck_add_library(
     store/reads_many.h
     store/reports_crashes.h
     store/runtime.h
+    store/s3_client.h
     store/served_store.h
     store/server_logs.h
     store/settings.cc store/settings.h

@@ -85,6 +85,15 @@ struct ApiTable {
 [[nodiscard]] bool is_result_kept();
 void keep_current_result(std::function<Datum()> read);
 
+/// Where a table with the option `s3` finds its bucket (docs/reference/s3-endpoint.md).
+struct S3Access {
+  std::string endpoint{};  // such as http://127.0.0.1:40123; each client has its own
+  std::string bucket{};    // new and empty in each run, and the same for all clients
+  std::string region{};
+  std::string access_key_id{};
+  std::string secret_access_key{};
+};
+
 /// What a store is made from. It outlives the store.
 class ApiEnvironment {
  public:
@@ -101,6 +110,10 @@ class ApiEnvironment {
   [[nodiscard]] virtual const std::string& folder() = 0;
   /// A clock in milliseconds that the test moves. A store with expiry should read this one.
   [[nodiscard]] virtual double now_ms() const = 0;
+  /// Throws unless the test has the option `s3`.
+  [[nodiscard]] virtual S3Access s3() const {
+    throw std::logic_error("env.s3() needs the option .s3 = true");
+  }
 
   // Named points (docs/guide/points.md), for any thread. harness/points.h has them as macros.
   /// Mostly false. Where it is true, take a rare path; that counts as a fault.

@@ -24,6 +24,7 @@
 #include "adapters/hosts/exec/exec_requests.h"
 #include "adapters/hosts/exec/exec_server.h"
 #include "adapters/hosts/exec/folder_cuts.h"
+#include "adapters/hosts/exec/s3_launch.h"
 #include "adapters/hosts/exec/skip_answer.h"
 #include "harness/store/key_value/key_value_backend.h"
 #include "harness/store/table/api_backend.h"
@@ -286,8 +287,8 @@ std::function<Result<std::unique_ptr<Backend>>()> child_maker(const std::string&
     if (!process.threads.empty()) setup.variables[kThreadsVariable] = process.threads;
     setup.runner = process.runner;
     try {
-      auto backend =
-          ExecBackend::start("the store", child_script(command, process.number), std::move(setup));
+      const auto start = process.is_over_s3 ? &start_over_s3 : &ExecBackend::start;
+      auto backend = start("the store", child_script(command, process.number), std::move(setup));
       if (backend.has_error()) return backend.error();
       return std::unique_ptr<Backend>(*std::move(backend));
     } catch (const AdapterMisuse& misuse) {

@@ -28,6 +28,8 @@ Attempt<void> validate_store_options(const StoreOptions& options) {
   if (options.every_interleaving && !options.simulate) {
     return Refusal::because(".every_interleaving needs .simulate = true");
   }
+  if (options.s3 && (options.folder || options.simulate || options.clock == true))
+    return Refusal::because(".s3 cannot be combined with .folder, .simulate or .clock");
   if (!options.simulate) return {};
   if (!options.folder && !options.disposable && !is_disposable_by_flag()) {
     return Refusal::because(
@@ -75,6 +77,8 @@ BackendTestOptions backend_options_of(const StoreOptions& options) {
       .file_system = options.file_system};
   // As on the command line, the length of runs varies unless it is given. Long lives need that.
   if (!options.every_interleaving && options.events == StoreOptions().events) {
+    constexpr std::uint32_t kEventsOverS3 = 24;  // as `fuzz` has for a simulation
+    if (options.s3) made.events = kEventsOverS3;
     made.vary = "keys,sizes,values,bursts,events";
   }
   made.limits.strict = made.limits.strict || options.strict;
@@ -161,14 +165,15 @@ HostedStore::HostedStore(const MakeApiTable& make, const StoreOptions& options, 
                              .threads = threads_for(options),
                              .lag_max = std::chrono::milliseconds(options.lag_ms),
                              .number = next_store_number(),
-                             .runner = std::make_shared<RunnerReport>()};
+                             .runner = std::make_shared<RunnerReport>(),
+                             .is_over_s3 = options.s3};
   if (is_store_child()) {
     reach_store_in_child(declared, process);
     return;
   }
   test_ = test_with(options, process, file);
   if (!test_) return;
-  if (!options.folder && process.threads == kPlainThreads) {
+  if (!options.folder && !options.s3 && process.threads == kPlainThreads) {
     const std::optional<SpareProcess::Crash>& crash = spare_.emplace().crash();
     if (!crash) {
       test_->make = maker_in_this_process(declared, process);

@@ -63,10 +63,14 @@ struct StoreOptions {
   /// The test fails if it has left anything out, other than the gaps in `untested`.
   bool strict = false;
   std::vector<std::string> untested{};
+  /// The store keeps all its data in the bucket of `env.s3()`, which the test serves. Each client
+  /// is a process, and the test schedules its requests. Implies `disposable`.
+  bool s3 = false;
 };
 
 /// Fails the running test unless the stores of `make` hold. For fixtures and parameterised tests.
-/// With `folder` or `simulate`, and after a crash, the whole test runs again in child processes.
+/// With `folder`, `simulate` or `s3`, and after a crash, the whole test runs again in child
+/// processes.
 void expect_store_holds(const MakeApiTable& make, const StoreOptions& options = {},
                         const char* file = __builtin_FILE(), int line = __builtin_LINE());
 

@@ -20,6 +20,7 @@ struct TableProcess {
   Time lag_max{};
   int number = 1;                          // of the store in its test
   std::shared_ptr<RunnerReport> runner{};  // set if the child goes on to the end of its test
+  bool is_over_s3 = false;
 };
 
 /// The start of a shell command. With these variables a child would leave its test to another

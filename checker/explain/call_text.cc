@@ -1,6 +1,7 @@
 #include "checker/explain/call_text.h"
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 #include <span>
 #include <utility>
@@ -73,6 +74,10 @@ std::string gap_text(std::span<const ShownCall> hidden) {
 
 std::string invocation_text(const Invocation& call) {
   if (call.verb == ApiVerb::kWait) {
+    if (const double days = call.arguments.at(0).number() / 86'400'000;
+        days > 1 && days == std::floor(days) && !call.arguments.at(1).is_true()) {
+      return "wait(" + Datum::of_number(days).json() + " days)";
+    }
     return "wait(" + call.arguments.at(0).json() +
            (call.arguments.at(1).is_true() ? " ms, before timers fire)" : " ms)");
   }

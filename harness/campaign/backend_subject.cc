@@ -71,6 +71,13 @@ std::optional<std::string> BackendWorker::difference(const Plan& again, RunResul
   const auto steps = simulation == nullptr ? std::vector<SimulatedStep>() : simulation->steps();
   second = watched([&] { return runner().run(again); });
   if (second.failure) return "that the second failed: " + second.failure->text;
+  if (simulation != nullptr && simulation->traits().has_real_processes &&
+      second.report.verdict != Verdict::kBreaks) {
+    if (first_other_step(without_times(steps), without_times(simulation->steps())) &&
+        !std::exchange(has_other_steps_, true))
+      problems_.emplace_back(kOtherRequestsNote);
+    return std::nullopt;
+  }
   const bool has_same_history = [&] {
     if (runner().bare_history().calls.empty()) return runner().bare_history() == before;
     History after = runner().bare_history();
@@ -107,6 +114,8 @@ std::vector<SimulatedStep> BackendWorker::confirm(FoundViolation& found) {
   }
   if (fresh->replays.tries == 0) return steps;  // the campaign was interrupted
   found.folder_replays = fresh->replays;
+  if (runner().simulation()->traits().has_real_processes)
+    return fresh->replays.fails > 0 ? std::move(fresh->steps) : steps;
   const std::optional<std::string> step = first_other_step(steps, fresh->steps);
   if (!step) return std::move(fresh->steps);
   problems_.push_back(fmt::format("in a new process the failing run {} differs in {}\n{}",

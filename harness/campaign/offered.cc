@@ -10,6 +10,7 @@
 #include "harness/store/backend_powers.h"
 #include "harness/store/offers_api.h"
 #include "harness/store/parsed_offers.h"
+#include "harness/store/simulated.h"
 #include "harness/store/speaks_exec.h"
 #include "harness/store/takes_turns.h"
 #include "harness/workload/table/gap_table.h"
@@ -95,6 +96,8 @@ Coverage offered_by(Backend& backend, const CampaignOptions& options) {
     coverage.merge({.is_strict = gaps.is_strict, .untested = gaps.untested});
     if (powers.api == nullptr) add_ignored_methods(*program, coverage);
   }
+  if (powers.simulation != nullptr && powers.simulation->traits().is_in_real_time)
+    note_gap(coverage.left_out, Gap::kPassingTime);
   if (faults_of(options.plan.faults).contains(FaultKind::kUpgrade)) {
     note_gap(coverage.left_out, Gap::kFaultsInUpgrade);
   }

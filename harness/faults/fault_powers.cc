@@ -150,6 +150,8 @@ std::string_view lacks_for(FaultKind kind, const FaultPowers& powers) {
   if (kFaultsOnlyOfNetworks.contains(kind))
     return "it is not a set of nodes on a simulated network";
   if (powers.simulation != nullptr && !kFaultsInsideCalls.contains(kind)) {
+    if (kind == FaultKind::kSkew && powers.simulation->traits().has_real_processes)
+      return "the clients of the S3 endpoint share one clock";
     if (kind == FaultKind::kSkew || powers.simulation->storage_faults().contains(kind)) return "";
     if (kind == FaultKind::kDuplicate) return "in a simulation it needs a SimulatedS3";
     if (kOfStorageCalls.contains(kind)) return "it has no storage call to inject this into";
@@ -161,7 +163,8 @@ std::string_view lacks_for(FaultKind kind, const FaultPowers& powers) {
        kind == FaultKind::kSlowDisk) &&
       !powers.no_disk_faults.empty())
     return powers.no_disk_faults;
-  if (kFaultsOfS3.contains(kind)) return "it is not a simulation with a SimulatedS3";
+  if (kFaultsOfS3.contains(kind))
+    return "it is not a simulation with a SimulatedS3, and has no --s3";
   if ((kOnlyLongFaults | kOptInFaults).contains(kind)) return lacks_for_disk_fault(kind, powers);
   switch (kind) {
     case FaultKind::kCrash:

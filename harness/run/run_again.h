@@ -5,6 +5,7 @@
 #include <string>
 
 #include "harness/run/run.h"
+#include "harness/store/simulated.h"
 
 namespace causalcheck {
 
@@ -28,8 +29,10 @@ inline constexpr std::uint32_t kReplaysOnThreads = 10;
 
 /// How often a recorded run is made again: once where it comes out the same each time.
 [[nodiscard]] inline std::uint32_t times_again(const Runner& runner) {
+  const Simulated* const simulation = runner.simulation();
   const bool varies =
-      runner.declared().execution == Execution::kThreads && !runner.has_seeded_threads();
+      (runner.declared().execution == Execution::kThreads && !runner.has_seeded_threads()) ||
+      (simulation != nullptr && simulation->traits().has_real_processes);
   return varies ? kReplaysOnThreads : 1;
 }
 

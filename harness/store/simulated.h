@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -44,7 +45,16 @@ struct SimulatedWork {
   std::uint64_t steps = 0;
   std::uint64_t points_seen = 0;
   std::uint64_t points_held = 0;
-  std::uint32_t gates = 0;  // of that call, as its hold counts them
+  std::uint32_t gates = 0;                // of that call, as its hold counts them
+  std::optional<std::uint32_t> commit{};  // the last of those that is a conditional write
+};
+
+/// How far a simulation controls its program.
+struct SimulationTraits {
+  /// The clients are ordinary processes over an S3 endpoint. They share one clock, and have threads
+  /// and random numbers of their own, so two runs of one plan may differ.
+  bool has_real_processes = false;
+  bool is_in_real_time = false;  // their clocks cannot be replaced
 };
 
 /// Optional power: a backend in another process that runs in lock step with the deterministic
@@ -78,6 +88,7 @@ class Simulated {
   /// for `time`. The steps of a try between two such waits are dropped, unless this one `is_first`.
   virtual void wait_between_tries(Time /*time*/, bool /*is_first*/) {}
 
+  [[nodiscard]] virtual SimulationTraits traits() const { return {}; }
   /// The faults that can strike the program's storage calls.
   [[nodiscard]] virtual FaultSet storage_faults() const = 0;
 

@@ -33,6 +33,7 @@ causalcheck_add_adapter(
     image_reader.cc image_reader.h
     image_recorder.cc image_recorder.h
     request_writer.h
+    s3_launch.cc s3_launch.h
     script_frames.cc script_frames.h
     session_gate.cc session_gate.h
     skip_answer.h
@@ -40,3 +41,11 @@ causalcheck_add_adapter(
     turns_backend.cc turns_backend.h
   DEPS    causalcheck::disk causalcheck::servers fmt::fmt nlohmann_json::nlohmann_json
   SPEC    "exec:$<TARGET_FILE:example_store>")
+
+add_subdirectory(../s3_endpoint ../s3_endpoint)
+set(s3_program "")
+if(TARGET causalcheck-s3)
+  add_dependencies(causalcheck_adapter_exec causalcheck-s3)
+  set(s3_program $<TARGET_FILE:causalcheck-s3>)
+endif()
+target_compile_definitions(causalcheck_adapter_exec PRIVATE CAUSALCHECK_S3_BUILT="${s3_program}")

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "adapters/hosts/exec/exec_backend.h"
+#include "adapters/hosts/exec/s3_launch.h"
 #include "adapters/hosts/exec/store_folder.h"
 
 namespace causalcheck {
@@ -63,7 +64,7 @@ Result<std::unique_ptr<Backend>> make_exec_backend(const BackendUrl& url) {
   }
   try {
     Result<std::unique_ptr<ExecBackend>> backend =
-        ExecBackend::start(to_string(url), url.address, setup_with_folder());
+        start_adapter(to_string(url), url.address, setup_with_folder());
     if (backend.has_error()) {
       return Error(backend.error().code,
                    to_string(url) + ": " + backend.error().text + missing_file_hint(url.address));

@@ -407,6 +407,16 @@ Result<ApiReply> ExecApi::make_call(std::uint64_t session, ClientId client, cons
     if (const Result<void> reopened = reopen_(); !reopened) return reopened.error();
     return ApiReply{ApiReply::Status::kOk};
   }
+  if (pass_days_ && call.verb == ApiVerb::kWait) {
+    // The clock counts nanoseconds, and has room for centuries.
+    constexpr double kWaitMsMax = 1e12;
+    const std::chrono::milliseconds time(
+        std::llround(std::min(call.arguments.at(0).number(), kWaitMsMax)));
+    if (time > std::chrono::days(1)) {
+      pass_days_(time);
+      return ApiReply{ApiReply::Status::kOk};
+    }
+  }
   ApiCall made{call, {}, client, 1, 2};
   const auto sent = send_guarded(session, {&made, 1}, std::min(wait, call_timeout_));
   if (sent.has_error() && sent.error().code == ErrorCode::kDeadline) {

@@ -46,6 +46,8 @@ class ExecApi final : public OffersApi {
   void before_each_open(std::function<void()> hook) { before_open_ = std::move(hook); }
   /// `hook` makes the reopening kInNewProcess. Without it, that is a plain reopening.
   void reopen_by(std::function<Result<void>()> hook) { reopen_ = std::move(hook); }
+  /// `hook` makes each `wait` of more than a day, which no call of the program could outlast.
+  void pass_days_by(std::function<void(Time)> hook) { pass_days_ = std::move(hook); }
   /// `hook` returns the connection to the process of a client, which then gets its `make_calls`.
   void route_by(std::function<Result<ExecApi*>(ClientId)> hook) { route_ = std::move(hook); }
   /// The program's own names for TableOffer::nodes, which may contain passwords.
@@ -100,6 +102,7 @@ class ExecApi final : public OffersApi {
   Datum offer_of_options_{};
   std::function<void()> before_open_{};
   std::function<Result<void>()> reopen_{};
+  std::function<void(Time)> pass_days_{};
   std::function<Result<ExecApi*>(ClientId)> route_{};
   std::vector<std::string> nodes_{};
   std::string journal_{};  // as in RunInfo

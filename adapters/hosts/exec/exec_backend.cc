@@ -61,6 +61,8 @@ Result<ExecHello> hello_of(ExecChannel& channel, seconds wait) {
     if (channel.setup().runner) channel.setup().runner->add_skip(*answer->skip);
     return Error(ErrorCode::kUnavailable, "the test is skipped: " + *answer->skip);
   }
+  if (answer->api["needs_s3"].is_true())
+    return Error(ErrorCode::kRejected, "the table has the option s3, which does not work here");
   if (!answer->hello) {
     throw AdapterMisuse(
         "the adapter's response to hello lacks \"protocol\" and what it declares; see "

@@ -48,7 +48,8 @@ class ExecBackend : public Backend,
                     public LendsFaultPowers {
  public:
   /// Starts `command` and has it say hello. `spec` names it in messages.
-  /// Errors: kUnavailable when it cannot be run, ends, or says no hello in time.
+  /// Errors: kUnavailable when it cannot be run, ends, or says no hello in time; kRejected when it
+  /// lacks a secret, or the S3 endpoint.
   /// Throws AdapterMisuse when its hello does not fit.
   [[nodiscard]] static Result<std::unique_ptr<ExecBackend>> start(const std::string& spec,
                                                                   const std::string& command,

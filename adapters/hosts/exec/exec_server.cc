@@ -163,6 +163,12 @@ class Server {
       close(request);
     } else if (request.op == "drain") {
       guarded(id, [&] { drain(request); });
+    } else if (request.op == "unmount" && api_ != nullptr) {
+      sessions_.clear();
+      guarded(id, [&] {
+        api_->finish_run();
+        answers_.give(plain_answer(id));
+      });
     } else if (request.op == "shutdown") {
       sessions_.clear();
       answers_.give(plain_answer(id));

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "adapters/support/servers/child_process.h"
+#include "harness/support/files/own_program.h"
 
 namespace causalcheck {
 namespace {
@@ -79,6 +80,21 @@ Result<std::filesystem::path> find_program(std::string_view name, std::string_vi
   return Error(ErrorCode::kUnavailable,
                fmt::format("the program {} is missing; install the Debian package {}", name,
                            debian_package));
+}
+
+std::optional<std::filesystem::path> find_own_helper(std::string_view name,
+                                                     std::string_view built) {
+  std::vector<std::filesystem::path> places;
+  if (const std::filesystem::path folder = own_program().parent_path(); !folder.empty()) {
+    places.push_back(folder / name);
+    places.push_back(folder.parent_path() / CAUSALCHECK_HELPERS_FROM_PREFIX / name);
+  }
+  places.emplace_back(built);
+  places.push_back(std::filesystem::path(CAUSALCHECK_HELPERS_INSTALLED) / name);
+  for (std::filesystem::path& place : places) {
+    if (::access(place.c_str(), X_OK) == 0) return std::move(place);
+  }
+  return std::nullopt;
 }
 
 }  // namespace causalcheck

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -35,5 +36,10 @@ class Port {
 [[nodiscard]] Result<std::filesystem::path> find_program(
     std::string_view name, std::string_view debian_package,
     std::span<const std::string> more_folders = {});
+
+/// Where a program is that comes with CausalCheck: beside this one, at `built` in the build that
+/// this library came from, or where it is installed.
+[[nodiscard]] std::optional<std::filesystem::path> find_own_helper(std::string_view name,
+                                                                   std::string_view built);
 
 }  // namespace causalcheck

@@ -18,7 +18,7 @@
 #include <utility>
 
 #include "adapters/support/servers/child_process.h"
-#include "harness/support/files/own_program.h"
+#include "adapters/support/servers/programs.h"
 #include "harness/support/files/temporary_folder.h"
 
 namespace causalcheck {
@@ -31,21 +31,9 @@ constexpr std::chrono::seconds kAnswerLimit{30};
 
 std::string reason(int error) { return std::generic_category().message(error); }
 
-/// Where the supervisor's program is: where the environment says, beside us, in the build that this
-/// library came from, or where it is installed.
 std::optional<std::filesystem::path> find_supervisor() {
   if (const char* told = std::getenv("CAUSALCHECK_SUPERVISOR"); told != nullptr) return told;
-  std::vector<std::filesystem::path> places;
-  if (const std::filesystem::path folder = own_program().parent_path(); !folder.empty()) {
-    places.push_back(folder / "causalcheck-supervisor");
-    places.push_back(folder.parent_path() / CAUSALCHECK_SUPERVISOR_FROM_PREFIX);
-  }
-  places.emplace_back(CAUSALCHECK_SUPERVISOR_BUILT);
-  places.emplace_back(CAUSALCHECK_SUPERVISOR_INSTALLED);
-  for (std::filesystem::path& place : places) {
-    if (::access(place.c_str(), X_OK) == 0) return std::move(place);
-  }
-  return std::nullopt;
+  return find_own_helper("causalcheck-supervisor", CAUSALCHECK_SUPERVISOR_BUILT);
 }
 
 int milliseconds_until(Clock::time_point when) {

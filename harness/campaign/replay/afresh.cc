@@ -75,11 +75,11 @@ Attempt<FreshReplays> replay_on_new_backend(const CampaignOptions& options, cons
     if (replays.tries == 0) came.at_once = fails;
     came.by_chance = came.by_chance || (!fails && replays.fails > 0);
     ++replays.tries;
+    if (simulation != nullptr && (fails || replays.fails == 0)) came.steps = simulation->steps();
     if (!fails || ++replays.fails > 1 || !keeps_logs) continue;
     if (const auto kept = write_server_logs(artifact, servers->server_logs()); !kept)
       return kept.error();
   }
-  if (simulation != nullptr) came.steps = simulation->steps();
   return came;
 }
 

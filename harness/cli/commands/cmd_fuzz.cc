@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "adapters/hosts/exec/s3_launch.h"
 #include "checker/explain/whole_run.h"
 #include "harness/campaign/machine_load.h"
 #include "harness/cli/commands/commands.h"
@@ -32,6 +33,7 @@
 #include "harness/faults/fault_powers.h"
 #include "harness/search/search_subject.h"
 #include "harness/store/backend_url.h"
+#include "harness/store/parsed_offers.h"
 #include "harness/store/speaks_exec.h"
 #include "harness/store/takes_turns.h"
 #include "harness/support/text/words.h"
@@ -286,6 +288,11 @@ Result<Tested> use_backend(const FuzzArguments& a,
     first = make();
   }
   if (!first) return first.error();
+  if (const auto s3 = options.plan.environment.find(kS3Variable);
+      s3 != options.plan.environment.end() && s3->second == "1" &&
+      !offer_of(powers_of(**first).api).json["s3"].is_true()) {
+    return rejected("--s3: it needs an adapter with a table, as in 'exec:python3 table.py'");
+  }
   if (const Attempt<void> used = use_faults(a, **first, options); !used) {
     return rejected(used.error().text);
   }
@@ -415,6 +422,10 @@ void add_fuzz_flags(CLI::App* command, FuzzArguments* a) {
       ->allow_extra_args(false)
       ->take_all();
   add_disposable_flag(*command);
+  command->add_flag_callback(
+      "--s3", [a] { a->environment.push_back(kS3Variable + std::string("=1")); },
+      "Serve S3 to the adapter's table on loopback, with a process for each client, and schedule "
+      "its requests; see docs/reference/s3-endpoint.md");
   group("Checks");
   add_claim_options(*command, a->words);
   add_key_options(*command, a->words);

@@ -12,6 +12,7 @@
 
 #include "adapters/hosts/exec/debug_terminal.h"
 #include "adapters/hosts/exec/exec_backend.h"
+#include "adapters/hosts/exec/s3_launch.h"
 #include "adapters/hosts/exec/store_folder.h"
 #include "checker/visible.h"
 #include "harness/campaign/named_test.h"
@@ -73,7 +74,7 @@ Result<std::unique_ptr<Backend>> start_test(const std::string& spec, const std::
   ChildSetup setup = setup_with_folder();
   setup.runner = std::move(runner);
   try {
-    auto backend = ExecBackend::start(spec, command, std::move(setup));
+    auto backend = start_adapter(spec, command, std::move(setup));
     if (!backend) return backend.error();
     return std::unique_ptr<Backend>(*std::move(backend));
   } catch (const AdapterMisuse& misuse) {

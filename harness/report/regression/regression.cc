@@ -8,6 +8,7 @@
 #include <sstream>
 #include <system_error>
 
+#include "checker/model/table_offer.h"
 #include "harness/report/regression/test_source.h"
 #include "harness/support/files/files.h"
 #include "harness/workload/table/store_access.h"
@@ -112,6 +113,8 @@ Attempt<std::string> write_regression_test(const TestOrigin& origin, const Shrin
                                            const ServedStore& store) {
   // The test that found it replays it.
   if (origin.backend.starts_with("test:")) return std::string();
+  // A plain test would have no endpoint, and the user's own credentials.
+  if (offer_in(shrunk.history.history).json["s3"].is_true()) return std::string();
   const std::string language =
       store.language.empty() ? language_of_command(origin.backend) : store.language;
   const auto* const writer = std::ranges::find(kTestWriters, language, &TestWriter::language);

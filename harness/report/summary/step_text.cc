@@ -83,6 +83,12 @@ Attempt<void> write_steps(const std::string& folder, const std::vector<Simulated
   return write_file_atomically(folder + '/' + kStepsFile, text);
 }
 
+std::vector<SimulatedStep> without_times(std::vector<SimulatedStep> steps) {
+  std::erase_if(steps, [](const SimulatedStep& step) { return step.kind == StepKind::kTimer; });
+  for (SimulatedStep& step : steps) step.at = {};
+  return steps;
+}
+
 std::optional<std::string> first_other_step(const std::vector<SimulatedStep>& first,
                                             const std::vector<SimulatedStep>& second) {
   const auto is_same = [](const SimulatedStep& a, const SimulatedStep& b) {

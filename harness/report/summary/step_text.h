@@ -19,6 +19,13 @@ inline constexpr std::string_view kLeakAdvice =
     "Something escapes the simulation: state that outlives a run, such as a variable of a module, "
     "or input that is not gated, such as a socket.";
 
+inline constexpr std::string_view kOtherRequestsNote =
+    "two runs of one plan made different requests, as a library with threads and random numbers of "
+    "its own may. Each run is checked by itself, and a failure says how often it recurs";
+
+/// Without timers, and with every step at the time 0.
+[[nodiscard]] std::vector<SimulatedStep> without_times(std::vector<SimulatedStep> steps);
+
 /// A heading, and a line for each call, storage call and return, in the order of their effects.
 /// If there are more than `lines_max`, they are only counted.
 [[nodiscard]] std::vector<std::string> step_lines(const std::vector<SimulatedStep>& steps,

@@ -17,6 +17,7 @@
 #include "harness/store/output_marks.h"
 #include "harness/store/parsed_offers.h"
 #include "harness/store/point_channel.h"
+#include "harness/store/s3_client.h"
 #include "harness/store/table/open_store.h"
 #include "harness/store/table/plain_store.h"
 #include "harness/store/table/user_code.h"
@@ -126,7 +127,7 @@ class ApiBackend : public Backend, public OffersApi, public PrefixesKeys, public
     return guard_ && guard_->needs_exclusive_runs();
   }
   void finish_run() override {
-    if (needs_exclusive_runs()) end_run();
+    if (needs_exclusive_runs() || is_client_of_s3_endpoint()) end_run();
   }
 
   [[nodiscard]] Result<void> reset(const RunInfo& run) override {
@@ -216,6 +217,7 @@ class ApiBackend : public Backend, public OffersApi, public PrefixesKeys, public
   static Error not_open() { return Error(ErrorCode::kUnavailable, "the store is not open"); }
 
   [[nodiscard]] Datum as_served(const Datum& offer) const {
+    if (is_client_of_s3_endpoint()) return offer.with("s3", Datum::of_boolean(true));
     return served_.is_in_folder ? offer : offer.with("in_memory", Datum::of_boolean(true));
   }
 

@@ -9,6 +9,7 @@
 #include "harness/run/schedule/steady_runtime.h"
 #include "harness/run/store_closing.h"
 #include "harness/store/nodes/node_network.h"
+#include "harness/store/s3_client.h"
 #include "harness/store/table/burst_threads.h"
 #include "harness/store/table/plain_store.h"
 #include "harness/store/table/user_code.h"
@@ -53,6 +54,7 @@ OpenApiStore::OpenApiStore(const MakeApiTable& make, std::map<std::string, std::
     : make_(make),
       options_(std::move(options)),
       place_(std::move(place)),
+      run_id_(run.id),
       points_(std::move(points)) {
   points_->enter();
   setup_failure_ = run_user_setup([&] {
@@ -95,6 +97,16 @@ OpenApiStore::~OpenApiStore() {
     drop_table();
   });
   if (failure) note_unreported(*failure);
+}
+
+S3Access OpenApiStore::s3() const {
+  if (!is_client_of_s3_endpoint()) return ApiEnvironment::s3();
+  const auto variable = [](const char* name) {
+    const char* const value = std::getenv(name);
+    return std::string(value == nullptr ? "" : value);
+  };
+  return {variable("AWS_ENDPOINT_URL"), run_id_.empty() ? variable(kS3ClientVariable) : run_id_,
+          variable("AWS_REGION"), variable("AWS_ACCESS_KEY_ID"), variable("AWS_SECRET_ACCESS_KEY")};
 }
 
 Datum OpenApiStore::draw(const std::string& name, const std::vector<Datum>& choices) {

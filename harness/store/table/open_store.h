@@ -73,6 +73,7 @@ class OpenApiStore final : private ApiEnvironment {
   [[nodiscard]] Datum draw(const std::string& name, const std::vector<Datum>& choices) override;
   [[nodiscard]] const std::string& folder() override;
   [[nodiscard]] double now_ms() const override;
+  [[nodiscard]] S3Access s3() const override;
   [[nodiscard]] bool buggify(std::string_view name) override {
     return points_ != nullptr && points_->buggify(name);
   }
@@ -104,6 +105,7 @@ class OpenApiStore final : private ApiEnvironment {
   const MakeApiTable& make_;
   const std::map<std::string, std::uint32_t> options_;
   const std::string place_;
+  const std::string run_id_;
   const std::shared_ptr<StorePoints> points_{};  // null for the table of a node
   std::map<std::string, Datum> drawn_{};         // the choices of each option
   std::optional<TemporaryFolder> folder_{};

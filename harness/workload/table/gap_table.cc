@@ -142,8 +142,10 @@ constexpr auto kGapRows = std::to_array<GapRow>({
     {Gap::kUnreachedPoint, "", "{} (a point)", "it is in the program, but no run reached it"},
     {Gap::kLongestTimer, "", "the longest timer",
      "no run can outlast it while the shortest one fires; shorten it for the test"},
+    {Gap::kPassingTime, "", "long pauses and old data",
+     "the clock of this program cannot be replaced, so it runs in real time"},
 });
-static_assert(kGapRows.size() == static_cast<std::size_t>(Gap::kLongestTimer) + 1);
+static_assert(kGapRows.size() == static_cast<std::size_t>(Gap::kPassingTime) + 1);
 
 const GapRow& row_of_gap(Gap gap) { return *std::ranges::find(kGapRows, gap, &GapRow::gap); }
 

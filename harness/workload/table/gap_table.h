@@ -74,6 +74,7 @@ enum class Gap : std::uint8_t {
   kMovingClients,
   kUnreachedPoint,
   kLongestTimer,
+  kPassingTime,
 };
 
 /// The reason for each thing that was not tested, as Coverage::left_out has them.

@@ -69,6 +69,7 @@ class SmallDraws {
 
   void add() {
     add_setup();
+    if (can_age()) sometimes_let_days_pass();
     const std::optional<FaultKind> fault = draws_.one_in(4) ? std::nullopt : draw_fault();
     if (!fault && can_overlap() && draws_.one_in(4)) return add_race();
     const std::size_t held = script().size();
@@ -111,6 +112,26 @@ class SmallDraws {
     // What a store loads or creates lazily, it does again then.
     if (!script().empty() && menu_has(with_.menu, ApiVerb::kReopen) && draws_.one_in(4))
       with_.calls.add_drawn_call(first_way_of(with_.menu, ApiVerb::kReopen), "A");
+  }
+
+  // Days could expire the user's own data, or what the model expects to find.
+  [[nodiscard]] bool can_age() {
+    const TableOffer& offer = with_.menu.offer;
+    return offer.library.has_storage_calls && with_.menu.contract.is_owned &&
+           offer.contract.ttl_ms == 0 && offer.contract.redelivery_ms == 0 &&
+           !maintenance_.empty() && !script().empty();
+  }
+
+  // Maintenance spares young files, usually for a day, a week or a month.
+  void sometimes_let_days_pass() {
+    ShapeDraws draws(split_mix(with_.plan.seed) + 116);
+    if (!draws.one_in(3)) return;
+    constexpr double kMillisecondsOfDay = 86'400'000;
+    const Datum ms = Datum::of_number(kMillisecondsOfDay * draws.one_of<4>({2, 8, 8, 32}));
+    with_.calls.add_call({ApiVerb::kWait}, "A").arguments =
+        Datum::of_list({ms, Datum::of_boolean(false)});
+    // The newest version is then young, and those before it old.
+    if (draws.one_in(2)) add_call(mostly_writes_, any_client());
   }
 
   std::optional<FaultKind> draw_fault() {
@@ -182,14 +203,17 @@ class SmallDraws {
 
 }  // namespace
 
-bool hold_later(std::uint32_t gates, bool has_storage_calls, Plan& plan) {
+bool hold_later(std::uint32_t gates, bool has_storage_calls, Plan& plan,
+                std::optional<std::uint32_t> commit) {
   const auto held = std::ranges::find_if(
       plan.script, [](const ScriptEntry& one) { return one.hold.has_value(); });
   if (held == plan.script.end() || gates == 0) return false;
   ScriptHold& hold = held->hold.value();
   const std::uint32_t early_gates = hold.counts_writes ? 2 : has_storage_calls ? 4 : 16;
-  const std::uint32_t gate = ShapeDraws(split_mix(plan.seed) + 14).below(gates);
-  if (gate < early_gates || gate == hold.gate) return false;
+  ShapeDraws draws(split_mix(plan.seed) + 14);
+  const bool takes_commit = commit && *commit != hold.gate && !draws.one_in(4);
+  const std::uint32_t gate = takes_commit ? *commit : draws.below(gates);
+  if ((gate < early_gates && !takes_commit) || gate == hold.gate) return false;
   hold.gate = gate;
   return true;
 }

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "harness/workload/table/life_draws.h"
 
@@ -17,7 +18,8 @@ void add_small_program(const ScriptDraws& with, std::size_t keys);
 
 /// A program is drawn before the length of its held call is known, so its hold is at an early gate.
 /// Given the `gates` that the call has had, this draws one of all of them. If that is a late one,
-/// it moves the hold there and returns true.
-[[nodiscard]] bool hold_later(std::uint32_t gates, bool has_storage_calls, Plan& plan);
+/// it moves the hold there and returns true. Most draws go to the gate `commit`, if that is known.
+[[nodiscard]] bool hold_later(std::uint32_t gates, bool has_storage_calls, Plan& plan,
+                              std::optional<std::uint32_t> commit = std::nullopt);
 
 }  // namespace causalcheck

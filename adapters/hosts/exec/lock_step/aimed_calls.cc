@@ -14,6 +14,7 @@ AimedCall::AtGate AimedCall::reach(const GateReport& gate, const StorageFaults& 
   AtGate at;
   if (const std::optional<ScriptHold>& hold = entry_->hold) {
     const bool counts = !hold->counts_writes || gate.kind == GateReport::Kind::kWrite;
+    if (counts && gate.is_conditional) commit_ = gates_of_hold_;
     at.is_hold = counts && gates_of_hold_++ == hold->gate;
     const std::uint64_t before = gates_ < kGatesInMask ? std::uint64_t{1} << 2 * gates_ : 0;
     at.points = is_storage_call ? 3 * before : before;

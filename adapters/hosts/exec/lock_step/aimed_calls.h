@@ -30,6 +30,8 @@ class AimedCall {
   [[nodiscard]] const std::optional<ScriptHold>& hold() const { return entry_->hold; }
   [[nodiscard]] bool overlaps_nothing() const { return overlaps_nothing_; }
   [[nodiscard]] std::uint32_t gates_of_hold() const { return gates_of_hold_; }
+  /// The last of those that is a conditional write.
+  [[nodiscard]] std::optional<std::uint32_t> commit() const { return commit_; }
   /// Called once for each gate of the call, before it first opens.
   [[nodiscard]] AtGate reach(const GateReport& gate, const StorageFaults& faults);
 
@@ -41,6 +43,7 @@ class AimedCall {
   bool overlaps_nothing_;
   std::uint32_t gates_ = 0;
   std::uint32_t gates_of_hold_ = 0;  // those that it counts
+  std::optional<std::uint32_t> commit_{};
   std::uint32_t storage_calls_ = 0;
   std::size_t faults_used_ = 0;
   std::uint32_t repeats_ = 0;

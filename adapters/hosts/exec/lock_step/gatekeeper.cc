@@ -101,14 +101,19 @@ void Gatekeeper::await_hold() {
   if (hold_.state == Hold::State::kPaused) sit_out_pause();
 }
 
-void Gatekeeper::sit_out_pause() {
+void Gatekeeper::sleep_long(Time time) {
   const Time began = now();
   const std::uint64_t timers_before = timers_fired_;
   for (Time step = kShortestPauseAtHold;
-       now() - began < kPauseAtHold && timers_fired_ - timers_before < kTimersOfAPause;
-       step = std::min(now() - began, began + kPauseAtHold - now())) {
+       now() - began < time && timers_fired_ - timers_before < kTimersOfAPause;
+       step = std::min(now() - began, began + time - now())) {
     sleep_for(step);
   }
+}
+
+void Gatekeeper::sit_out_pause() {
+  const Time began = now();
+  sleep_long(kPauseAtHold);
   if (hold_.state != Hold::State::kPaused) return;
   for (Gate& gate : program_.gates()) {
     if (gate.report.id != hold_.gate) continue;
@@ -243,6 +248,7 @@ void Gatekeeper::decide_fate(Lane& lane, Gate& gate) {
     const bool may_end = at.fault && aimed->second.hold()->counts_writes;
     points_.gates =
         std::max({points_.gates, aimed->second.gates_of_hold(), may_end ? writes_max_ : 0});
+    points_.commit = aimed->second.commit();
   }
   if (holds || (at.is_hold && at.fault)) points_.points_held |= at.point;
   if (!holds) return;

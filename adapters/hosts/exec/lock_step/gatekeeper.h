@@ -46,6 +46,8 @@ class Gatekeeper {
 
   [[nodiscard]] FiberId fiber() const { return scheduler_.current(); }
   void sleep_for(Time time) { runtime_.sleep_until(scheduler_.now() + time); }
+  /// Ends early if `time` would take hundreds of the program's timers. None of them is skipped.
+  void sleep_long(Time time);
   /// After steps that somebody else has made.
   void catch_up();
 

@@ -39,6 +39,10 @@ LockStepBackend::LockStepBackend(ExecChannel& link, std::unique_ptr<ExecChannel>
       program_(link, declared_, faults_) {
   start_.debug = adapter_is_debugged;
   link_.carry_by(this);
+  if (declared_.faults.empty()) return;
+  api().pass_days_by([this](Time time) {
+    gatekeeper_ ? gatekeeper_->sleep_long(time) : program_.advance_to(program_.now() + time);
+  });
 }
 
 LockStepBackend::~LockStepBackend() {
@@ -207,14 +211,15 @@ std::optional<StoreFailure> LockStepBackend::failure() const {
 }
 
 void LockStepBackend::attach(DeterministicScheduler& scheduler, FaultInjector* faults) {
-  faults_.begin(faults);
+  faults_.begin(faults, start_.rules);
   gatekeeper_.emplace(scheduler, program_, faults_, declared_, start_.seed);
 }
 
 SimulatedWork LockStepBackend::work() const {
   // A reset costs about as much as so many steps. A store in a folder gets a new process.
   const std::uint64_t of_reset = dynamic_cast<const OwnsFolder*>(this) == nullptr ? 10 : 300;
-  return {of_reset + program_.steps(), points_.points_seen, points_.points_held, points_.gates};
+  return {of_reset + program_.steps(), points_.points_seen, points_.points_held, points_.gates,
+          points_.commit};
 }
 
 void LockStepBackend::detach() {

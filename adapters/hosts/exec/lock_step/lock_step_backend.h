@@ -50,6 +50,7 @@ class LockStepBackend : public ExecBackend, public Simulated, private ExecChanne
   void end_hold() override { gatekeeper_->end_hold(); }
   [[nodiscard]] SimulatedWork work() const override;
   void wait_between_tries(Time time, bool is_first) override;
+  [[nodiscard]] SimulationTraits traits() const override { return declared_.traits; }
   [[nodiscard]] FaultSet storage_faults() const override { return declared_.faults; }
   void trace() override { start_.trace = true; }
   [[nodiscard]] const std::vector<SimulatedStep>& steps() const override {

@@ -37,6 +37,7 @@ GateReport gate_of(const JsonNode& node) {
     if (name == "detail") member.read(gate.detail);
     if (name == "where") member.read(gate.where);
     if (name == "s3") gate.is_s3 = member.flag();
+    if (name == "conditional") gate.is_conditional = member.flag();
     if (name == "in_call") gate.is_in_call = member.flag();
     if (name == "kind") {
       static const std::vector<std::string> kKinds{"read", "write", "list"};
@@ -98,6 +99,8 @@ LockStepHello lock_step_hello_of(const JsonNode& declared) {
     hello.clock = microseconds_in(clock, 0, kTimerMicrosecondsMax);
   }
   hello.isolated = declared.given("isolated").flag();
+  hello.answers_500 = declared.given("answers_500").flag();
+  hello.traits = {declared.given("processes").flag(), declared.given("real_time").flag()};
   declared.given("faults").read_set(hello.faults, &parse_fault_kind, "the name of a fault");
   return hello;
 }
@@ -142,11 +145,10 @@ std::string request_step_line(Time now, std::string_view request, std::string_vi
   return with_request(out, request);
 }
 
-std::string open_step_line(Time now, std::uint64_t gate, std::optional<FaultKind> fault,
-                           bool through) {
+std::string open_step_line(Time now, std::uint64_t gate, std::string_view fault, bool through) {
   JsonWriter out = begin_step(now);
   out.key("open").number(gate);
-  if (fault) out.key("fault").text(to_string(*fault));
+  if (!fault.empty()) out.key("fault").text(fault);
   if (through) out.key("through").truth(true);
   return finish_line(out);
 }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "harness/store/runtime.h"
+#include "harness/store/simulated.h"
 #include "harness/support/refusal.h"
 #include "harness/workload/plan/fault_kind.h"
 
@@ -28,7 +29,9 @@ struct LockStepHello {
   Time max_wait = std::chrono::milliseconds(128);  // until others make way for a call
   bool isolated = false;                           // clients share nothing but the keys of gates
   FaultSet faults{};
-  Time clock{};  // of a store in a folder, once it is open
+  Time clock{};              // of a store in a folder, once it is open
+  bool answers_500 = false;  // it takes that fault at a gate of S3
+  SimulationTraits traits{};
 };
 [[nodiscard]] LockStepHello lock_step_hello_of(const JsonNode& declared);
 
@@ -41,6 +44,7 @@ struct GateReport {
   std::string strand{};  // whose it is outside a request; by default the client's
   Kind kind = Kind::kPlain;
   bool is_s3 = false;
+  bool is_conditional = false;
   bool is_in_call = false;  // its request neither opens nor closes a connection or the store
   std::optional<std::string> key{};
   std::string text{};
@@ -81,8 +85,8 @@ struct RunStart {
 [[nodiscard]] std::string reset_step_line(std::string_view request, const RunStart& start);
 [[nodiscard]] std::string request_step_line(Time now, std::string_view request,
                                             std::string_view client, Time skew);
-[[nodiscard]] std::string open_step_line(Time now, std::uint64_t gate,
-                                         std::optional<FaultKind> fault, bool through);
+[[nodiscard]] std::string open_step_line(Time now, std::uint64_t gate, std::string_view fault,
+                                         bool through);
 [[nodiscard]] std::string timer_step_line(Time now);
 
 }  // namespace causalcheck

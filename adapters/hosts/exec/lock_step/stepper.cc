@@ -83,7 +83,7 @@ void Stepper::open(std::uint64_t id, bool through, Time time) {
   const bool is_call = gate.report.kind != GateReport::Kind::kPlain && !gate.is_second;
   through = is_call && through && fate.second_hold == Time::zero();
   const std::string line =
-      open_step_line(now_, id, gate.is_second ? std::nullopt : fate.fault, through);
+      open_step_line(now_, id, gate.is_second ? "" : fate.name_of_fault(), through);
   if (is_call && !through && !has_no_effect(fate.fault)) {
     if (!is_late) faults_.land(fate);
     between_gates_.emplace(id, std::move(gate));

@@ -23,8 +23,9 @@ std::string held_for(Time time) {
 
 }  // namespace
 
-void StorageFaults::begin(FaultInjector* injector) {
+void StorageFaults::begin(FaultInjector* injector, std::uint32_t rules) {
   injector_ = injector;
+  answers_500_ = hello_.answers_500 && rules >= 3;
   outages_.clear();
   open_.clear();
 }
@@ -82,7 +83,7 @@ FaultSet StorageFaults::possible_at(const GateReport& gate, bool is_awaited) con
 }
 
 // harness/search/surprises.cc relies on the meaning of the bits.
-StorageFate StorageFaults::fate_by(const DrawnFault& fault) const {
+StorageFate StorageFaults::fate_by(const DrawnFault& fault, const GateReport& gate) const {
   const Time hold = fault.parameter >> 4U == 15 ? kVeryLate : length(fault.parameter);
   switch (*fault.kind) {
     case FaultKind::kDelay:
@@ -93,6 +94,13 @@ StorageFate StorageFaults::fate_by(const DrawnFault& fault) const {
     case FaultKind::kDropRequest:
       return {.fault = fault.kind, .first_hold = hold, .told = "request lost: no effect"};
     case FaultKind::kDropAnswer:
+      // Many clients repeat a conditional write after a 500, and not after a broken connection.
+      if (answers_500_ && gate.is_s3 && (fault.parameter & 8U) != 0) {
+        return {.fault = fault.kind,
+                .second_hold = hold,
+                .told = "500 after the effect",
+                .is_500 = true};
+      }
       return {.fault = fault.kind, .second_hold = hold, .told = "response lost"};
     case FaultKind::kLateRequest:
       return {.fault = fault.kind,
@@ -186,7 +194,7 @@ StorageFate StorageFaults::draw(const GateReport& gate, bool is_awaited, Time no
                         .last_request = gate.request};
     return fate_in(outages_[gate.client] = outage, gate, now);
   }
-  StorageFate fate = fate_by(fault);
+  StorageFate fate = fate_by(fault, gate);
   fate.window = window;
   // Its caller may have given up by the time that such a write lands.
   fate.delays_last_reads =

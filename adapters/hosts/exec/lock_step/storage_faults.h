@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 
 #include "adapters/hosts/exec/lock_step/step_protocol.h"
 #include "harness/faults/fault_injector.h"
@@ -19,7 +20,13 @@ struct StorageFate {
   Time second_hold{};                // at that of its response, or of its late effect
   std::optional<std::size_t> window{};
   bool delays_last_reads = false;
-  std::string told{};  // for people
+  std::string told{};   // for people
+  bool is_500 = false;  // the shape of FaultKind::kDropAnswer
+
+  /// As the protocol has it; empty if there is none.
+  [[nodiscard]] std::string_view name_of_fault() const {
+    return is_500 ? "500" : fault ? to_string(*fault) : "";
+  }
 };
 
 /// Whether a call that `fault` strikes ends at its first gate.
@@ -36,8 +43,8 @@ class StorageFaults {
   StorageFaults(const LockStepHello& hello, std::optional<Time> failover)
       : hello_(hello), failover_(failover) {}
 
-  /// `injector` is null in a run without faults.
-  void begin(FaultInjector* injector);
+  /// `injector` is null in a run without faults. `rules` is Plan::simulation_rules.
+  void begin(FaultInjector* injector, std::uint32_t rules = 1);
   /// Ends every window that is still open.
   void end();
   [[nodiscard]] bool arms(FaultKind kind) const {
@@ -84,7 +91,7 @@ class StorageFaults {
   [[nodiscard]] Time length(std::uint32_t parameter) const;
   [[nodiscard]] Time length_of_pause(std::uint32_t parameter) const;
   [[nodiscard]] FaultSet possible_at(const GateReport& gate, bool is_awaited) const;
-  [[nodiscard]] StorageFate fate_by(const DrawnFault& fault) const;
+  [[nodiscard]] StorageFate fate_by(const DrawnFault& fault, const GateReport& gate) const;
   [[nodiscard]] StorageFate fate_in(const Outage& outage, const GateReport& gate, Time now);
   std::size_t open_window(FaultKind kind, const std::string& client);
   void close_window(std::size_t window);
@@ -92,6 +99,7 @@ class StorageFaults {
   const LockStepHello hello_;
   const std::optional<Time> failover_;
   FaultInjector* injector_ = nullptr;
+  bool answers_500_ = false;
   std::map<std::string, Outage> outages_{};  // by client
   std::set<std::size_t> open_{};
 };
