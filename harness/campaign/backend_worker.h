@@ -203,7 +203,8 @@ class BackendWorker final : public Worker {
     holds_later_ = std::exchange(may_hold_later_, false) && verdict == Verdict::kHolds &&
                    runner().simulation() != nullptr &&
                    hold_later(runner().simulation()->work().gates,
-                              offer_of(powers_of(*backend_).api).library.has_storage_calls, plan_);
+                              offer_of(powers_of(*backend_).api).library.has_storage_calls, plan_,
+                              runner().simulation()->work().commit);
     if (holds_later_) return true;
     return runs_ == nullptr ? Attempt<bool>(false) : runs_->go_on(runner().bare_history(), verdict);
   }
