@@ -19,6 +19,7 @@
 
 #include "adapters/support/servers/child_process.h"
 #include "adapters/support/servers/programs.h"
+#include "harness/support/files/own_program.h"
 #include "harness/support/files/temporary_folder.h"
 
 namespace causalcheck {
@@ -52,7 +53,8 @@ Result<std::unique_ptr<Supervisor>> Supervisor::start(const std::vector<std::str
     return failed(
         fmt::format("the program causalcheck-supervisor is missing. Copy it, too, into {}; "
                     "where causalcheck is installed, it is {}",
-                    own_program().parent_path().string(), CAUSALCHECK_SUPERVISOR_FROM_PREFIX));
+                    own_program().parent_path().string(),
+                    CAUSALCHECK_HELPERS_FROM_PREFIX "/causalcheck-supervisor"));
   }
   std::array<int, 2> sockets = {-1, -1};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sockets.data()) != 0) {

@@ -1,6 +1,7 @@
 #include "harness/store/table/open_store.h"
 
 #include <cmath>
+#include <cstdlib>
 #include <utility>
 #include <vector>
 

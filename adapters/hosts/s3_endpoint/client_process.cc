@@ -1,0 +1,152 @@
+#include "adapters/hosts/s3_endpoint/client_process.h"
+
+#include <fcntl.h>
+#include <spawn.h>
+#include <sys/wait.h>
+
+#include <algorithm>
+#include <array>
+#include <csignal>
+
+#include "adapters/hosts/s3_endpoint/client_environment.h"
+#include "adapters/hosts/s3_endpoint/system_call.h"
+#include "adapters/support/servers/process_tree.h"
+
+namespace causalcheck::s3 {
+namespace {
+
+using SteadyClock = std::chrono::steady_clock;
+
+// How long a client that is still running is left alone. It doubles from the first to the last.
+constexpr Time kFirstLook = std::chrono::microseconds(30);
+constexpr Time kLongestLook = std::chrono::milliseconds(2);
+// After this time, a client that has something to show need not be asleep.
+constexpr Time kBusyPatience = std::chrono::seconds(1);
+
+/// Returns the end that is read, and the one that is written.
+std::pair<FileDescriptor, FileDescriptor> make_pipe() {
+  std::array<int, 2> ends{};
+  checked(::pipe2(ends.data(), O_CLOEXEC), "pipe");
+  return {FileDescriptor(ends[0]), FileDescriptor(ends[1])};
+}
+
+pid_t spawn(std::string command, const std::map<std::string, std::string>& variables,
+            FileDescriptor& to_it, FileDescriptor& from_it) {
+  auto [its_input, our_output] = make_pipe();
+  auto [our_input, its_output] = make_pipe();
+  checked(::fcntl(our_output.get(), F_SETFL, O_NONBLOCK), "fcntl");
+  std::vector<std::string> entries;
+  std::vector<char*> environment;
+  entries.reserve(variables.size());
+  environment.reserve(variables.size() + 1);
+  for (const auto& [name, value] : variables)
+    environment.push_back(entries.emplace_back(name + '=' + value).data());
+  environment.push_back(nullptr);
+  std::string shell = "/bin/sh";
+  std::string flag = "-c";
+  const std::array<char*, 4> words{shell.data(), flag.data(), command.data(), nullptr};
+  posix_spawn_file_actions_t actions{};
+  ::posix_spawn_file_actions_init(&actions);
+  ::posix_spawn_file_actions_adddup2(&actions, its_input.get(), STDIN_FILENO);
+  ::posix_spawn_file_actions_adddup2(&actions, its_output.get(), STDOUT_FILENO);
+  pid_t id = 0;
+  const int error =
+      ::posix_spawn(&id, words[0], &actions, nullptr, words.data(), environment.data());
+  ::posix_spawn_file_actions_destroy(&actions);
+  if (error != 0) throw std::system_error(error, std::generic_category(), "starting a client");
+  to_it = std::move(our_output);
+  from_it = std::move(our_input);
+  return id;
+}
+
+std::map<std::string, std::string> with_clock(std::map<std::string, std::string> variables,
+                                              const ClientClock& clock) {
+  clock.add_variables(variables);
+  return variables;
+}
+
+}  // namespace
+
+ClientProcess::ClientProcess(const std::string& command, const std::string& name,
+                             bool has_virtual_clock, Time now)
+    : clock_(has_virtual_clock, now, port_.number()),
+      id_(spawn(command, with_clock(client_environment(port_.number(), name), clock_), to_it_,
+                from_it_)),
+      threads_(id_) {}
+
+ClientProcess::~ClientProcess() {
+  if (id_ == 0) return;
+  process_tree::kill(id_);
+  ::waitpid(id_, nullptr, 0);
+}
+
+void ClientProcess::read_output() {
+  static std::array<char, 1U << 16U> bytes;
+  const ssize_t got = checked(::read(from_it_.get(), bytes.data(), bytes.size()), "read");
+  if (got == 0) from_it_ = {};
+  std::size_t end = output_.size();
+  output_.append(bytes.data(), static_cast<std::size_t>(got));
+  for (; (end = output_.find('\n', end)) != std::string::npos; end = 0) {
+    if (end > 0) lines_.push_back(output_.substr(0, end));
+    output_.erase(0, end + 1);
+  }
+}
+
+void ClientProcess::write_input() {
+  const ssize_t sent = ::write(to_it_.get(), input_.data(), input_.size());
+  if (sent >= 0 || errno != EAGAIN)
+    input_.erase(0, static_cast<std::size_t>(sent));  // all, if it has ended
+}
+
+bool ClientProcess::transfer(Time limit) {
+  if (ends_input_ && input_.empty()) to_it_ = {};
+  std::vector<pollfd> all{{from_it_.get(), POLLIN, 0},
+                          {input_.empty() ? -1 : to_it_.get(), POLLOUT, 0}};
+  port_.add_descriptors(all);
+  const timespec time{limit / std::chrono::seconds(1), (limit % std::chrono::seconds(1)).count()};
+  if (const int ready = ::ppoll(all.data(), all.size(), &time, nullptr); ready <= 0)
+    return ready < 0;
+  if (all[0].revents != 0) read_output();
+  if (all[1].revents != 0) write_input();
+  port_.work(std::span(all).subspan(2));
+  return true;
+}
+
+void ClientProcess::settle(Time limit) {
+  const SteadyClock::time_point began = SteadyClock::now();
+  for (Time look = kFirstLook;;) {
+    if (transfer(look)) {
+      look = kFirstLook;
+      continue;
+    }
+    if (int status = 0;
+        !from_it_.is_open() && lines_.empty() && ::waitpid(id_, &status, WNOHANG) == id_) {
+      id_ = 0;
+      throw ClientEnded{status};
+    }
+    // A client that has nothing to show may be waiting for a process that it has started.
+    if (threads_.all_sleep() && !transfer(Time::zero()) &&
+        (has_news() || !threads_.find_processes())) {
+      if (!clock_.fire_timer()) return;
+      look = kFirstLook;
+    } else {
+      look = std::min(2 * look, kLongestLook);
+    }
+    const Time passed = SteadyClock::now() - began;
+    if (passed > kBusyPatience && has_news()) return;
+    if (passed > limit)
+      throw LostControl(
+          "a client keeps running without a request or a result (--call-timeout gives it longer)");
+  }
+}
+
+std::optional<Time> ClientProcess::await_news(Time limit) {
+  const SteadyClock::time_point began = SteadyClock::now();
+  while (!has_news()) {
+    if (SteadyClock::now() - began > limit) return std::nullopt;
+    if (transfer(kLongestLook) || !from_it_.is_open()) settle(limit);
+  }
+  return SteadyClock::now() - began;
+}
+
+}  // namespace causalcheck::s3

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "adapters/hosts/s3_endpoint/clock/clock_page.h"
+#include "harness/support/files/file_descriptor.h"
+
+namespace causalcheck::s3 {
+
+/// A length of time, or a moment counted from 1970.
+using Time = std::chrono::nanoseconds;
+
+/// The clocks of one client, which stand still until they are moved here. Both its wall clock and
+/// its monotonic clock are given as moments, and neither ever goes back.
+class ClientClock {
+ public:
+  /// Unless it `is_virtual` the client keeps the real clocks. It may only connect to `port`.
+  ClientClock(bool is_virtual, Time now, std::uint16_t port);
+  ~ClientClock();
+  ClientClock(const ClientClock&) = delete;
+  ClientClock& operator=(const ClientClock&) = delete;
+
+  /// Adds what makes a program use this clock.
+  void add_variables(std::map<std::string, std::string>& environment) const;
+
+  [[nodiscard]] Time wall() const { return Time(page_->wall); }
+  [[nodiscard]] Time monotonic() const { return origin_ + Time(page_->monotonic); }
+  void advance(Time wall, Time monotonic);
+
+  /// The end of its earliest timed wait, on the monotonic clock.
+  [[nodiscard]] std::optional<Time> next_timer() const;
+  /// Ends the earliest wait if it is due. All threads of the client sleep.
+  bool fire_timer();
+
+  [[nodiscard]] bool has_kernel_timer() const { return page_->has_kernel_timer; }
+  /// The last address to which the client was not allowed to connect.
+  [[nodiscard]] std::optional<std::string> take_refused_address();
+
+ private:
+  [[nodiscard]] ClockPage::Sleeper* earliest() const;
+
+  FileDescriptor file_;
+  ClockPage* page_ = nullptr;
+  const Time origin_;  // of the monotonic clock
+};
+
+}  // namespace causalcheck::s3
