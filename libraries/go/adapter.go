@@ -19,6 +19,7 @@ type adapter struct {
 	mounted string // where a store with Options.Folder lives
 	drawn   object // the options of the first store; nil in a process that got no hello
 	warning string
+	s3Name  string // in a client of the S3 endpoint: that of the store
 
 	// Of the current run.
 	store   *store
@@ -41,6 +42,9 @@ func (a *adapter) newStore(env *Env) (*store, error) {
 			return nil, err
 		}
 		env.Name, env.Folder, a.folders = freshName(), folder, append(a.folders, folder)
+	}
+	if a.s3Name != "" {
+		env.Name, env.S3 = a.s3Name, s3AccessTo(a.s3Name)
 	}
 	described, err := a.open(env)
 	if err != nil {
@@ -114,6 +118,9 @@ func (s *store) offer() object {
 }
 
 func (a *adapter) hello() (fields object, err error) {
+	if a.options.S3 && a.s3Name == "" { // a store would find the user's own bucket
+		return object{"api": object{"needs_s3": true}}, nil
+	}
 	err = a.test.try(func() (err error) {
 		fields, err = a.describe()
 		a.endRun()
@@ -140,6 +147,9 @@ func (a *adapter) describe() (_ object, err error) {
 	api["overlaps"], api["stretches"], api["nests"], api["points"] = a.overlaps(), "sequential", true, true
 	if a.overlaps() {
 		api["stretches"], api["bursts"] = "overlapping", true
+	}
+	if a.s3Name != "" {
+		api["s3"] = true
 	}
 	hello := object{
 		"protocol": 2, "api": api, "in_turn": !a.overlaps(), "key_separator": "-", "keeps": "latest", "deletes": "nothing",
@@ -216,6 +226,9 @@ func (a *adapter) reset(r *request) (_ object, err error) {
 		env.Folder = a.mounted
 	}
 	a.run = r.Run
+	if a.s3Name != "" {
+		a.s3Name = r.Run
+	}
 	if a.store, err = a.newStore(env); err != nil || r.API == nil {
 		return nil, err
 	}

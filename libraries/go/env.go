@@ -9,8 +9,9 @@ import (
 
 // Env is what a store is made from. A store that is reopened gets the same again.
 type Env struct {
-	Folder string // a directory that is empty at the start of each run
-	Name   string // a new name, for a table, queue or prefix on a server
+	Folder string   // a directory that is empty at the start of each run
+	Name   string   // a new name, for a table, queue or prefix on a server
+	S3     S3Access // with Options.S3
 
 	chosen     map[string]int
 	drawn      object // the choices of each option
@@ -26,6 +27,19 @@ type Env struct {
 	marks      bool
 	burstMax   int
 	journal    string
+}
+
+// S3Access says where a table with Options.S3 finds its bucket. See docs/reference/s3-endpoint.md.
+type S3Access struct {
+	Endpoint        string // each client has its own
+	Bucket          string // new and empty in each run, and the same for all clients
+	Region          string
+	AccessKeyID     string
+	SecretAccessKey string
+}
+
+func s3AccessTo(bucket string) S3Access {
+	return S3Access{os.Getenv("AWS_ENDPOINT_URL"), bucket, os.Getenv("AWS_REGION"), os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY")}
 }
 
 // Now returns the time on the clock that the test moves if Options.Clock is set.

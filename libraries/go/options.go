@@ -14,6 +14,9 @@ type Options struct {
 	Disposable bool
 	// Folder says that the store keeps all its data in Env.Folder. It allows Crash and the disk faults, and implies Disposable.
 	Folder bool
+	// S3 says that the store keeps all its data in the bucket of Env.S3, which the test serves. Each client is a process,
+	// and the test schedules its requests. It implies Disposable.
+	S3 bool
 	// Concurrent lets several goroutines call the store at once.
 	Concurrent bool
 	// Clock says that the store reads the time from Env.Now, so that expiry is checked without waiting.
@@ -67,6 +70,13 @@ const (
 	Corruption    Fault = "corruption"
 )
 
+// These need Options.S3.
+const (
+	Throttle  Fault = "throttle"
+	Conflict  Fault = "conflict"
+	StaleList Fault = "stale-list"
+)
+
 // Claim is a guarantee of docs/reference/guarantees.md.
 type Claim string
 
@@ -82,10 +92,14 @@ const (
 )
 
 func (o Options) flags() []string {
+	flags := o.campaignFlags()
 	if o.Strict { // hello declares it too, but saved failures run before that is read
-		return append(o.campaignFlags(), "--strict")
+		flags = append(flags, "--strict")
 	}
-	return o.campaignFlags()
+	if o.S3 { // likewise, but the test would have been started once with the user's credentials
+		flags = append(flags, "--s3")
+	}
+	return flags
 }
 
 func (o Options) campaignFlags() (flags []string) {

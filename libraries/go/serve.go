@@ -69,6 +69,7 @@ type server struct {
 
 func serve(options Options, open opener, test *observer, in io.Reader, out io.Writer) error {
 	s := &server{adapter: adapter{options: options, open: open, mounted: os.Getenv("CAUSALCHECK_FOLDER")}, responses: json.NewEncoder(out)}
+	s.s3Name = os.Getenv("CAUSALCHECK_S3_CLIENT")
 	s.test = supervisor{test, make(chan *defect, 1), options.Folder}
 	return s.test.run(func() error { return s.answerAll(in) })
 }

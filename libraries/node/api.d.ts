@@ -290,6 +290,17 @@ export interface Device<Backend = any> {
   every(ms: number, sync: () => unknown): void;
 }
 
+/** Where a table with the option `s3` finds its bucket. */
+export interface S3Access {
+  /** Each client has its own. */
+  endpoint: string;
+  /** It is new and empty in each run, and the same for all clients. */
+  bucket: string;
+  region: string;
+  accessKeyId: string;
+  secretAccessKey: string;
+}
+
 /** What a store is made from. A store that is reopened gets the same again. */
 export interface Environment extends Points {
   /** Nodes on a simulated network, to be returned in place of a table. `start` is called again after each crash. */
@@ -303,6 +314,8 @@ export interface Environment extends Points {
   readonly folder: string;
   /** A new name for this run, for a table, queue or prefix on a server. */
   readonly name: string;
+  /** With the option `s3`: the bucket that the test serves. */
+  readonly s3: S3Access;
   /** Date.now on the clock that the test moves. */
   now(): number;
   /** With `simulate`, the schedule and the faults reach these methods of `object`. Otherwise it returns `object`. */
@@ -321,6 +334,11 @@ export interface Options extends Declaration {
   folder?: boolean;
   /** Calls overlap in an order that the seed chooses, in virtual time, so a failure replays exactly. See `Environment.gated`. */
   simulate?: boolean;
+  /**
+   * The store keeps all its data in the bucket of `Environment.s3`, which the test serves. Each client is a process, and the test
+   * schedules its requests. It implies `disposable`.
+   */
+  s3?: boolean;
 }
 
 /** Makes this process the adapter of the stores that `make` returns, one for each run. Only the listed verbs are called. */

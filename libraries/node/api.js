@@ -98,7 +98,8 @@ async function answersAtOnce(store) {
 }
 
 /** @param {Options} options */
-function checkTableOptions({clock: movesClock, folder, disposable = false, simulate}) {
+function checkTableOptions({clock: movesClock, folder, disposable = false, simulate, s3}) {
+  if (s3 && (folder || movesClock || simulate)) throw new TypeError('s3 cannot be combined with folder, clock or simulate');
   if (simulate && folder) throw new TypeError('simulate cannot be combined with folder; test disk faults in a second test without simulate');
   if (simulate && movesClock) throw new TypeError('simulate cannot be combined with clock; test expiry in a second test without simulate');
   if (typeof disposable !== 'boolean') throw new TypeError('disposable has to be true or false');
@@ -139,10 +140,13 @@ class ApiAdapter {
   /** @type {{error: unknown} | undefined} the first assertion or unhandled error at the end of a run, which fails a test */
   lateFailure;
   #mounted = process.env.CAUSALCHECK_FOLDER;
+  /** In a client of the S3 endpoint: that of the store. */
+  #s3Name = process.env.CAUSALCHECK_S3_CLIENT;
 
   /** @param {(environment: import('./api').Environment) => any} make @param {Options} options */
-  constructor(make, {clock: movesClock = false, folder = false, disposable = false, simulate = false, ...declaration}) {
-    checkTableOptions({clock: movesClock, folder, disposable, simulate});
+  constructor(make, {clock: movesClock = false, folder = false, disposable = false, simulate = false, s3 = false, ...declaration}) {
+    checkTableOptions({clock: movesClock, folder, disposable, simulate, s3});
+    this.needsS3 = s3;
     this.isSimulated = simulate;
     this.isDisposable = disposable || folder;
     this.make = make;
@@ -160,7 +164,7 @@ class ApiAdapter {
     const adapter = this;
     let folder = place;
     const environment = {
-      name: `causalcheck${place ? '' : crypto.randomUUID().replaceAll('-', '')}`,
+      name: this.#s3Name ?? `causalcheck${place ? '' : crypto.randomUUID().replaceAll('-', '')}`,
       now: () => runtime.world?.now() ?? clock.now(),
       /** @type {(count: number, start: (node: any) => any, contract?: object) => Network} */
       nodes: (count, start, contract) => new Network(count, start, contract),
@@ -173,6 +177,12 @@ class ApiAdapter {
       gated: (object, methods) => (this.isSimulated ? require('./simulation.js').gated(object, methods) : object),
       buggify: points.buggify.bind(points),
       sometimes: points.sometimes.bind(points),
+      get s3() {
+        if (!adapter.#s3Name) throw new TypeError('env.s3 needs the option s3');
+        const variable = (/** @type {string} */ name) => String(process.env[`AWS_${name}`]);
+        return {endpoint: variable('ENDPOINT_URL'), bucket: this.name, region: variable('REGION'),
+                accessKeyId: variable('ACCESS_KEY_ID'), secretAccessKey: variable('SECRET_ACCESS_KEY')};
+      },
       get folder() {
         const parent = (!adapter.isInFolder && process.env.CAUSALCHECK_FOLDER) || os.tmpdir();
         if (folder === undefined) adapter.#folders.push(folder = fs.mkdtempSync(path.join(parent, 'store-')));
@@ -260,6 +270,7 @@ class ApiAdapter {
   }
 
   async #hello() {
+    if (this.needsS3 && !this.#s3Name) return {api: {needs_s3: true}};  // a store would find the user's own bucket
     const store = await this.#open({}, '');
     this.#isDescribed = true;
     const {table, contract, offer} = store;
@@ -273,7 +284,8 @@ class ApiAdapter {
     return {...hello, near_misses: undefined, ...(this.isInFolder && {folder: true, closes: true, remounts: true}),
             served_by: {...base._servedBy('api', table), helpers},
             api: {...offer, options: this.#options, disposable, owned: disposable, probes: true, overlaps: true, cascade,
-                  clock: clock.isInstalled(), stretches: 'overlapping', bursts: true, nests: true, drains: false, reads_nodes: true, points: true}};
+                  clock: clock.isInstalled(), stretches: 'overlapping', bursts: true, nests: true, drains: false, reads_nodes: true, points: true,
+                  s3: this.#s3Name ? true : undefined}};
   }
 
   #removeFolders() {
@@ -300,6 +312,7 @@ class ApiAdapter {
   async #reset(request) {
     const warning = await this.#endRun();
     points.beginRun();
+    this.#s3Name &&= request.run;
     const place = this.isInFolder ? this.#mounted : undefined;
     const store = (this.#store = await this.#open(request.api?.options ?? {}, request.api?.prefix ?? '', place, request.api));
     if (request.api) return {api: store.offer, ...warning};
@@ -390,7 +403,7 @@ function startAdapter(make, options, link) {
 /** @type {typeof import('./api').serve} */
 function serve(make, options = {}) {
   if (typeof make !== 'function') throw new TypeError('serve needs a function that makes a new store, such as () => fromMap(new Map())');
-  base._checkOptions('serve', options, [...base._FIELDS, 'clock', 'disposable', 'simulate']);
+  base._checkOptions('serve', options, [...base._FIELDS, 'clock', 'disposable', 'simulate', 's3']);
   startAdapter(make, options);
 }
 

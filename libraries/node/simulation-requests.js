@@ -29,6 +29,7 @@ const OPERATIONS = {
   DeleteObjects: ['delete', ''],
   CreateBucket: ['', 'x-amz-(acl|grant-.*|object-ownership)'],
   HeadBucket: ['', ''],
+  GetBucketLocation: ['location', ''],
   GetBucketVersioning: ['versioning', ''],
   PutBucketVersioning: ['versioning', ''],
   ListObjects: [`${LISTS}|delimiter|marker|list-type|continuation-token|start-after|fetch-owner`, ''],
@@ -168,6 +169,7 @@ function operationOf({method, bucket, key, query, headers}) {
   /** @type {Record<string, Operation | undefined>} */
   const byMethod = query.has('uploads') || query.has('uploadId') ? ofUploads : key
     ? {GET: 'GetObject', HEAD: 'GetObject', PUT: 'x-amz-copy-source' in headers ? 'CopyObject' : 'PutObject', DELETE: 'DeleteObject'}
+    : query.has('location') ? {GET: 'GetBucketLocation'}
     : {GET: query.has('versioning') ? 'GetBucketVersioning' : query.has('versions') ? 'ListObjectVersions' : 'ListObjects',
        PUT: query.has('versioning') ? 'PutBucketVersioning' : 'CreateBucket',
        POST: query.has('delete') ? 'DeleteObjects' : undefined, HEAD: 'HeadBucket'};

@@ -140,6 +140,7 @@ class Buckets {
       DeleteObjects: () => this.#deleteMany(bucket, body.toString()),
       CreateBucket: () => reply(200),
       HeadBucket: () => reply(200),
+      GetBucketLocation: () => xml(200, 'LocationConstraint', ''),  // which stands for us-east-1
       GetBucketVersioning: () => xml(200, 'VersioningConfiguration', bucket.versioning ? elements({Status: 'Enabled'}) : ''),
       PutBucketVersioning: () => {
         bucket.versioning = body.includes('<Status>Enabled');
@@ -498,6 +499,7 @@ class SimulatedS3 {
       if (fault === 'conflict') return failure(409, conditions.length > 0 ? 'ConditionalRequestConflict' : 'OperationAborted');
       if (fault === 'duplicate') this.#buckets.answer(request, false);
       const response = this.#buckets.answer(request, fault === 'stale-list');
+      if (fault === '500') return failure(500, 'InternalError');
       if (fault !== 'truncate') return response;
       // The SDK verifies a checksum through a pipe that passes no error on, so the cut would show as a hang.
       const plain = Object.entries(response.headers).filter(([name]) => !CHECKSUM_HEADERS.test(name));

@@ -403,7 +403,7 @@ class Runs {
       const told = yield* freely(() => this.#adapter.answer({id, op}));
       answer = told?.status === 'fulfilled' ? JSON.parse(String(told.value)) : {outcome: 'info', text: 'the store does not return'};
     }
-    if (op === 'hello') answer = {...answer, lock_step: {version: 1, isolated: this.isolated, faults: [...state.faults]}};
+    if (op === 'hello') answer = {...answer, lock_step: {version: 1, isolated: this.isolated, faults: [...state.faults], answers_500: true}};
     this.#pipe.write(`${JSON.stringify({id, ...answer})}\n`);
   }
 

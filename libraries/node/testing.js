@@ -32,8 +32,8 @@ const {Skip, strays, userFrames} = require('./api-errors.js');
 const EXIT_SKIPPED = 77;
 const ERROR_EVENTS = ['uncaughtException', 'unhandledRejection'];
 const OF_CAMPAIGN = ['time', 'runs', 'seed', 'faults', 'clients', 'jobs', 'fileSystem', 'everyInterleaving', 'known', 'corpus', 'out',
-                     'shrinkTime', 'callTimeout'];
-const OF_TABLE = [...base._FIELDS, 'clock', 'disposable', 'simulate'];
+                     'shrinkTime', 'callTimeout', 's3'];
+const OF_TABLE = [...base._FIELDS, 'clock', 'disposable', 'simulate', 's3'];
 
 /** The name of the test that this process is to serve, if it is an adapter. */
 const served = process.env.CAUSALCHECK_SERVE;

@@ -45,7 +45,7 @@ class TableRuns(Runs):
             answer = {"outcome": "info", "text": repr(made.exception())} if made.exception() else {"outcome": "ok", **made.result()}
         if request["op"] == "hello":
             gc.freeze()  # the collections of send_report need not look at modules
-            answer.update(in_turn=False, lock_step={"version": 1, "isolated": False, "faults": faults})
+            answer.update(in_turn=False, lock_step={"version": 1, "isolated": False, "faults": faults, "answers_500": True})
         self.write(json.dumps({"id": request["id"], **answer}))
 
     async def make_adapter(self) -> _ApiAdapter:

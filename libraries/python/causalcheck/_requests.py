@@ -38,6 +38,7 @@ _OPERATIONS = {
     "DeleteObjects": ("delete", ""),
     "CreateBucket": ("", "x-amz-(acl|grant-.*|object-ownership)"),
     "HeadBucket": ("", ""),
+    "GetBucketLocation": ("location", ""),
     "GetBucketVersioning": ("versioning", ""),
     "PutBucketVersioning": ("versioning", ""),
     "ListObjects": (f"{_LISTS}|delimiter|marker|list-type|continuation-token|start-after|fetch-owner", ""),
@@ -174,6 +175,8 @@ def operation_of(request: Request) -> str | None:
     elif request.key:
         write = "CopyObject" if "x-amz-copy-source" in request.headers else "PutObject"
         by_method = {"GET": "GetObject", "HEAD": "GetObject", "PUT": write, "DELETE": "DeleteObject"}
+    elif "location" in query:
+        by_method = {"GET": "GetBucketLocation"}
     elif "versioning" in query:
         by_method = {"GET": "GetBucketVersioning", "PUT": "PutBucketVersioning"}
     elif "delete" in query:

@@ -254,6 +254,8 @@ class _Buckets:
             return self.list_objects(bucket, request, is_stale)
         if operation == "ListObjectVersions":
             return self.list_versions(bucket, request)
+        if operation == "GetBucketLocation":
+            return _xml(200, "LocationConstraint", "")  # which stands for us-east-1
         if operation == "GetBucketVersioning":
             return _xml(200, "VersioningConfiguration", _elements(Status="Enabled" if bucket.versioning else None))
         if operation == "PutBucketVersioning":
@@ -683,7 +685,7 @@ class SimulatedS3:
             response = self._buckets.answer(request, fault == "stale-list")
             if fault == "truncate":
                 raise error(fault)
-            return response
+            return _failure(500, "InternalError") if fault == "500" else response
 
         return StorageCall(
             kind="write" if not reads else "read" if request.key or request.method == "HEAD" else "list",

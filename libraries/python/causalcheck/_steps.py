@@ -212,7 +212,7 @@ class Runs:
             if not made.done():
                 sys.exit("the function that was given to simulate does not return")
             gc.freeze()  # the collections of send_report need not look at modules
-            lock_step = {"version": 1, "isolated": self.isolated, "faults": faults}
+            lock_step = {"version": 1, "isolated": self.isolated, "faults": faults, "answers_500": True}
             answer = {"outcome": "ok", **made.result().hello, "in_turn": False, "lock_step": lock_step}
         self.write(json.dumps({"id": request["id"], **answer}))
 

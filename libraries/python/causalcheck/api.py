@@ -12,7 +12,7 @@ import tempfile
 import threading
 import types
 from collections.abc import Callable, MutableMapping, Sequence
-from typing import TYPE_CHECKING, Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar, cast
 
 from . import Rejected, Undecodable, _Adapter, _Caller, _check_options, _is_async_function, _Json, _print_error, _served_as, _Session
 from ._api_errors import LANGUAGE_ERRORS, Outcomes, error_fields, facts_of, note_loop_error, note_thread_error, take_unhandled
@@ -25,7 +25,7 @@ from ._api_store import MISSING, Clock, OpenStore, Table, blocking, camel_case, 
 if TYPE_CHECKING:
     from ._api_network import Network
 
-__all__ = ["MISSING", "Environment", "Node", "Rejected", "from_mapping", "serve"]
+__all__ = ["MISSING", "Environment", "Node", "Rejected", "S3Access", "from_mapping", "serve"]
 
 _T = TypeVar("_T")
 _OF_NODES = ("crash", "restart", "pause", "resume", "cut", "heal", "find_leader", "get_at")
@@ -34,12 +34,22 @@ _OF_THE_CASCADE = ("put", "get", "delete", "put_if", "get_many", "list", "transa
 _used_helpers: set[Callable[..., object]] = set()  # a regression test gets their source
 
 
+class S3Access(NamedTuple):
+    """Where a table with the option `s3` finds its bucket. See docs/reference/s3-endpoint.md."""
+
+    endpoint: str  # each client has its own
+    bucket: str  # new and empty in each run, and the same for all clients
+    region: str
+    access_key_id: str
+    secret_access_key: str
+
+
 class Environment:
     """What a store is made from. A store that is reopened gets the same again."""
 
     def __init__(self, adapter: _ApiAdapter, chosen: dict[str, int], folder: str | None) -> None:
         self._adapter, self._chosen, self._folder = adapter, chosen, folder
-        self.name = "causalcheck" + ("" if folder else os.urandom(16).hex())
+        self.name = adapter.s3_name or "causalcheck" + ("" if folder else os.urandom(16).hex())
         """A new name for this run, for a table, queue or prefix on a server."""
 
     @property
@@ -50,6 +60,14 @@ class Environment:
             self._folder = tempfile.mkdtemp(prefix="store-", dir=parent)
             self._adapter.folders.append(self._folder)
         return self._folder
+
+    @property
+    def s3(self) -> S3Access:
+        """The bucket that the test serves."""
+        if not self._adapter.s3_name:
+            raise TypeError("env.s3 needs the option s3")
+        variable = os.environ.__getitem__
+        return S3Access(variable("AWS_ENDPOINT_URL"), self.name, *map(variable, ("AWS_REGION", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY")))
 
     def draw(self, name: str, choices: Sequence[_T]) -> _T:
         """This run's choice for an option of the store. The first one is its default."""
@@ -197,6 +215,8 @@ class _ApiAdapter(_Adapter):
         self.options: dict[str, list[object]] = {}  # the choices of each
         self.is_described = False
         self.is_simulated = False
+        self.needs_s3 = False
+        self.s3_name = os.environ.get("CAUSALCHECK_S3_CLIENT")  # in a client of the S3 endpoint: that of the store
 
     def new_store(self, chosen: dict[str, int], prefix: str = "", folder: str | None = None, run: _Json | None = None) -> OpenStore:
         environment = Environment(self, chosen, folder)
@@ -267,6 +287,8 @@ class _ApiAdapter(_Adapter):
         return {"api": {"apart": apart}}
 
     def greeting(self) -> _Json:
+        if self.needs_s3 and not self.s3_name:  # a store would find the user's own bucket
+            return {"api": {"needs_s3": True}}
         store = self.new_store({})
         self.is_described = True
         offer = self.offer_of(store)
@@ -274,7 +296,7 @@ class _ApiAdapter(_Adapter):
         overlaps = self.is_simulated or not self.hello["in_turn"] or bool(self.hello.get("process_per_client"))
         offer.update(options=self.options, disposable=self.is_disposable, owned=self.is_disposable, probes=True,
                      overlaps=overlaps, cascade=_takes_cascade(store), clock=Clock.is_installed, stretches="sequential", drains=False,
-                     reads_nodes=True, bursts=True, nests=True, points=True)
+                     reads_nodes=True, bursts=True, nests=True, points=True, **({"s3": True} if self.s3_name else {}))
         if self.network:
             offer.update(overlaps=True, stretches="overlapping")
         served_by = _served_as("api", offer["connects"], self.call.is_driven or any(map(_is_async_function, store.table.values())))
@@ -368,6 +390,7 @@ class _ApiAdapter(_Adapter):
     def reset(self, request: _Json) -> _Json:
         super().perform(request, "")
         points.begin_run()
+        self.s3_name = self.s3_name and request["run"]
         api = request.get("api", {})
         folder = self.mounted if self.is_in_folder else None
         store = self.open_store = self.new_store(api.get("options", {}), api.get("prefix", ""), folder, api)
@@ -380,7 +403,10 @@ class _ApiAdapter(_Adapter):
         return {"api": self.offer_of(store), **warning}
 
 
-def _check_table_options(*, clock: bool = False, folder: bool = False, disposable: bool = False, simulate: bool = False, **_: object) -> None:
+def _check_table_options(*, clock: bool = False, folder: bool = False, disposable: bool = False, simulate: bool = False, s3: bool = False,
+                         **_: object) -> None:
+    if s3 and (folder or clock or simulate):
+        raise TypeError("s3 cannot be combined with folder, clock or simulate")
     if not isinstance(disposable, bool):
         raise TypeError("disposable has to be True or False")
     if simulate and (folder or clock):
@@ -400,7 +426,7 @@ def _serve_simulated(make: Callable[[Environment], object], disposable: bool, de
 
 
 def _serve(make: Callable[[Environment], object], *, threads: bool = False, clock: bool = False, folder: bool = False,
-           disposable: bool = False, simulate: bool = False, **declaration: object) -> _ApiAdapter:
+           disposable: bool = False, simulate: bool = False, s3: bool = False, **declaration: object) -> _ApiAdapter:
     """Returns after the last request."""
     hook, threading.excepthook = threading.excepthook, note_thread_error
     try:
@@ -409,6 +435,7 @@ def _serve(make: Callable[[Environment], object], *, threads: bool = False, cloc
         if clock:
             Clock.install()
         adapter = _ApiAdapter(make, threads, folder, disposable, declaration)
+        adapter.needs_s3 = s3
         adapter.serve()
         adapter.end_run()  # the input may have ended without a shutdown
         return adapter
@@ -417,7 +444,7 @@ def _serve(make: Callable[[Environment], object], *, threads: bool = False, cloc
 
 
 def serve(make: Callable[[Environment], object], *, threads: bool = False, clock: bool = False, folder: bool = False,
-          disposable: bool = False, simulate: bool = False, **declaration: object) -> None:
+          disposable: bool = False, simulate: bool = False, s3: bool = False, **declaration: object) -> None:
     """Makes this process the adapter of the stores that `make` returns, one for each run.
 
     `make` returns a dict of verbs, in snake case: {"put": ..., "get": ..., "put_if_absent": ..., "contract": {...}}.
@@ -429,14 +456,16 @@ def serve(make: Callable[[Environment], object], *, threads: bool = False, clock
     disposable: each store is new and empty, and the test may destroy all data that it can reach. Otherwise keys get a prefix, and
         clear, queues and the moved clock are left out. `folder` implies it.
     simulate: calls overlap in an order that the seed chooses, in virtual time, so a failure replays exactly. See `env.gated`.
+    s3: the store keeps all its data in the bucket of `env.s3`, which the test serves. Each client is a process, and the test
+        schedules its requests. It implies `disposable`.
     `declaration` is as for `causalcheck.serve`.
     """
     if not callable(make):
         raise TypeError("serve needs a function that makes a new store, such as lambda env: from_mapping({})")
-    for warning in _check_options("serve", declaration, "threads", "clock", "disposable", "simulate"):
+    for warning in _check_options("serve", declaration, "threads", "clock", "disposable", "simulate", "s3"):
         print(warning, file=sys.stderr)
-    _check_table_options(clock=clock, folder=folder, disposable=disposable, simulate=simulate)
-    _serve(make, threads=threads, clock=clock, folder=folder, disposable=disposable, simulate=simulate, **declaration)
+    _check_table_options(clock=clock, folder=folder, disposable=disposable, simulate=simulate, s3=s3)
+    _serve(make, threads=threads, clock=clock, folder=folder, disposable=disposable, simulate=simulate, s3=s3, **declaration)
 
 
 def from_mapping(mapping: MutableMapping[Any, Any], **contract: object) -> dict[str, Any]:

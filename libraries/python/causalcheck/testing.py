@@ -167,7 +167,7 @@ def store_test(
     every_interleaving: bool = False, shrink_time: str | None = None, call_timeout: str | None = None,
     known: str | os.PathLike[str] | None = None, corpus: str | os.PathLike[str] | None = None, out: str | os.PathLike[str] | None = None,
     flags: Sequence[str] = (), claims: Sequence[str] | None = None,
-    folder: bool = False, simulate: bool = False, threads: bool = False, clock: bool = False, disposable: bool = False,
+    folder: bool = False, simulate: bool = False, threads: bool = False, clock: bool = False, disposable: bool = False, s3: bool = False,
     **declaration: object,
 ) -> Callable[..., Any]:
     """Turns a function that returns a table of verbs into a test. It is called for each run, and may be async.
@@ -180,8 +180,8 @@ def store_test(
         raise TypeError(f"store_test has no option '{unknown[0]}'")
     campaign = {"time": time, "runs": runs, "seed": seed, "clients": clients, "jobs": jobs, "faults": faults, "file_system": file_system,
                 "every_interleaving": every_interleaving, "shrink_time": shrink_time, "call_timeout": call_timeout,
-                "known": known, "corpus": corpus, "out": out}
-    table = {"claims": claims, "folder": folder, "simulate": simulate, "threads": threads, "clock": clock, "disposable": disposable}
+                "known": known, "corpus": corpus, "out": out, "s3": s3}
+    table = {"claims": claims, "folder": folder, "simulate": simulate, "threads": threads, "clock": clock, "disposable": disposable, "s3": s3}
     options = {**declaration, **{name: value for name, value in table.items() if value not in (None, False)}}
     if claims and not any(flag.split("=")[0] == "--claim" for flag in flags):
         campaign["claim"] = ",".join(claims)  # only a claim on the command line makes the verdict unknown if no run checks it

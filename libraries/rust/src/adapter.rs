@@ -2,7 +2,7 @@
 
 use crate::calls::Model;
 use crate::debugging::mark_output;
-use crate::env::fresh_name;
+use crate::env::{first_s3_name, fresh_name};
 use crate::error::{misuse, Result};
 use crate::json::{object, Value};
 use crate::network::Network;
@@ -37,12 +37,15 @@ pub struct Adapter<'a> {
     /// Those of the first store. Null in a process that got no hello.
     options: Value,
     warning: String,
+    /// In a client of the S3 endpoint: that of the store.
+    s3_name: Option<String>,
 }
 
 impl<'a> Adapter<'a> {
     pub fn new(test: &'a Test, open: Opener<'a>) -> Self {
         let mounted = env::var_os("CAUSALCHECK_FOLDER").map(PathBuf::from);
-        Self { run: Run::default(), mounted, test, open, options: Value::Null, warning: String::new() }
+        let s3_name = first_s3_name();
+        Self { run: Run::default(), mounted, test, open, options: Value::Null, warning: String::new(), s3_name }
     }
 
     fn temporary_env(&mut self) -> Result<Env> {
@@ -50,7 +53,7 @@ impl<'a> Adapter<'a> {
         let folder = self.mounted.clone().filter(|_| !self.test.has_folder).unwrap_or_else(env::temp_dir).join(&name);
         fs::DirBuilder::new().mode(0o700).create(&folder)?;
         self.run.folders.push(folder.clone());
-        Ok(Env { folder, name, ..Env::default() })
+        Ok(Env { folder, name: self.s3_name.clone().unwrap_or(name), ..Env::default() })
     }
 
     fn open_store(&mut self, env: Env, api: &Value) -> Result<Store<'a>> {
@@ -79,6 +82,9 @@ impl<'a> Adapter<'a> {
     }
 
     pub fn hello(&mut self) -> Result<Value> {
+        if self.test.needs_s3 && self.s3_name.is_none() {
+            return Ok(object! {"api": object! {"needs_s3": true}}); // a store would find the user's own bucket
+        }
         let store = self.start_run(None, &Value::Null)?;
         let (test, table, contract) = (self.test, store.table(), &store.contract);
         self.options = Value::Object(lock(&store.env.drawn).clone());
@@ -88,7 +94,7 @@ impl<'a> Adapter<'a> {
             "cascade": table.is_map() && contract["ttl_ms"].int() == 0 && contract["durability"].text() != "sync",
             "overlaps": store.overlaps, "stretches": if store.overlaps { "overlapping" } else { "sequential" },
             "bursts": true,
-            "nests": true, "points": true,
+            "nests": true, "points": true, "s3": self.s3_name.is_some().then_some(true),
         };
         let hello = object! {
             "protocol": 2, "api": self.offer(&store)?.merged(api), "in_turn": !store.overlaps, "key_separator": "-",
@@ -132,6 +138,9 @@ impl<'a> Adapter<'a> {
     pub fn reset(&mut self, request: &Value) -> Result<Value> {
         with_points(Points::begin_run);
         let api = &request["api"];
+        if let Some(name) = &mut self.s3_name {
+            *name = request["run"].text().into();
+        }
         let env = match self.mounted.clone() {
             Some(folder) if self.test.has_folder => Env { folder, name: "causalcheck".into(), ..Env::default() },
             _ => self.temporary_env()?,

@@ -20,12 +20,13 @@ macro_rules! words {
 
 words! {
     /// See docs/reference/faults.md. `Light` and `Heavy` are profiles, and stand alone.
-    /// Those from `Crash` to `Corruption` need a folder. Nodes take `Delay`, `Crash` and those from `Reorder` on.
+    /// Those from `Crash` to `Corruption` need a folder. Nodes take `Delay`, `Crash` and those from `Reorder` to `Skew`.
+    /// The last three need [`Test::s3`](crate::Test::s3).
     Fault {
         Light "light", Heavy "heavy", Delay "delay", DropRequest "drop-request", DropAnswer "drop-answer",
         LateRequest "late-request", RestartClient "restart-client", Crash "crash", PowerLoss "power-loss", IoError "io-error",
         Corruption "corruption", Reorder "reorder", Loss "loss", Duplicate "duplicate", Partition "partition", Reset "reset",
-        Pause "pause", Skew "skew"
+        Pause "pause", Skew "skew", Throttle "throttle", Conflict "conflict", StaleList "stale-list"
     }
     /// See docs/reference/guarantees.md.
     Claim {

@@ -18,6 +18,23 @@ pub struct Env {
     pub(crate) offset: Option<Arc<Mutex<Duration>>>,
 }
 
+/// Where a table with [`Test::s3`](crate::Test::s3) finds its bucket.
+#[derive(Clone, Debug)]
+pub struct S3Access {
+    /// Each client has its own.
+    pub endpoint: String,
+    /// It is new and empty in each run, and the same for all clients.
+    pub bucket: String,
+    pub region: String,
+    pub access_key_id: String,
+    pub secret_access_key: String,
+}
+
+/// In a client of the S3 endpoint: the name of the store that `hello` makes.
+pub fn first_s3_name() -> Option<String> {
+    std::env::var("CAUSALCHECK_S3_CLIENT").ok()
+}
+
 impl Env {
     /// A directory that is empty at the start of each run.
     pub fn folder(&self) -> &Path {
@@ -27,6 +44,23 @@ impl Env {
     /// A new name, for a table, queue or prefix on a server.
     pub fn name(&self) -> &str {
         &self.name
+    }
+
+    /// The bucket that the test serves.
+    ///
+    /// # Panics
+    ///
+    /// Without [`Test::s3`](crate::Test::s3).
+    pub fn s3(&self) -> S3Access {
+        assert!(first_s3_name().is_some(), "env.s3() needs Test::s3");
+        let variable = |name| std::env::var(format!("AWS_{name}")).unwrap_or_default();
+        S3Access {
+            endpoint: variable("ENDPOINT_URL"),
+            bucket: self.name.clone(),
+            region: variable("REGION"),
+            access_key_id: variable("ACCESS_KEY_ID"),
+            secret_access_key: variable("SECRET_ACCESS_KEY"),
+        }
     }
 
     /// This run's choice for one of the store's own options. Shrinking returns to the first.

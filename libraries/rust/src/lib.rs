@@ -47,7 +47,7 @@ pub use arguments::{Data, Param, Range, Step, StepResult, Write};
 pub use contract::{
     Claim, Consistency, Contract, Cursors, Dictionary, Durability, Eviction, Fault, FileSystem, Links, QueueOrder, Scope, Values,
 };
-pub use env::Env;
+pub use env::{Env, S3Access};
 pub use error::{Error, Rejected, Result, Unavailable};
 pub use json::Value;
 pub use node::{Handled, Node, Nodes, Timer};

@@ -131,6 +131,7 @@ impl Campaign<'_> {
         command.arg("--root").arg(variable("CARGO_MANIFEST_DIR").map_or_else(|| folder.clone(), PathBuf::from));
         command.args(build.words().iter().chain(&own).map(|word| format!("--build={}", shell_word(word))));
         command.args(self.reports_verdict.then_some("--reports-verdict")).args(self.test.is_strict.then_some("--strict"));
+        command.args(self.test.needs_s3.then_some("--s3"));
         command.args(&self.test.flags).arg("--").arg(executable).args(filter).arg("--test-threads=2").args(own);
         command.current_dir(folder).envs(self.needs_own_thread.then_some((OWN_THREAD, "1")));
         if variable("RUST_BACKTRACE").is_none() {

@@ -18,6 +18,7 @@ pub const AUTO_JOBS: usize = usize::MAX;
 pub struct Test {
     pub(crate) is_disposable: bool,
     pub(crate) has_folder: bool,
+    pub(crate) needs_s3: bool,
     pub(crate) has_clock: bool,
     pub(crate) detects_corruption: bool,
     pub(crate) lag: Duration,
@@ -40,6 +41,12 @@ impl Test {
     /// The store keeps all its data in [`Env::folder`]. This allows crashes and disk faults, and implies `disposable`.
     pub fn folder(self) -> Self {
         Self { has_folder: true, ..self.disposable() }
+    }
+
+    /// The store keeps all its data in the bucket of [`Env::s3`], which the test serves. Each client is a process, and the
+    /// test schedules its requests. This implies `disposable`.
+    pub fn s3(self) -> Self {
+        Self { needs_s3: true, ..self }
     }
 
     /// The store reads the time from [`Env::now`], so that expiry is checked without waiting.

@@ -99,7 +99,7 @@ class TimedWait {
     std::uint32_t index = 0;
     for (std::int32_t none = 0;
          !page()->sleepers[index].thread.compare_exchange_strong(none, thread); none = 0) {
-      index = (index + 1) % page()->sleepers.size();
+      if (++index == page()->sleepers.size()) index = 0;
     }
     for (std::uint32_t used = page()->sleepers_used;
          used <= index && !page()->sleepers_used.compare_exchange_weak(used, index + 1);) {
