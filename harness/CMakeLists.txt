@@ -387,6 +387,7 @@ causalcheck_add_library(
     store/table/throw_site.cc
     store/table/user_code.cc store/table/user_code.h
     store/table/watched_store.cc store/table/watched_store.h
+    store/waited_days.h
 
     support/current_exception.cc support/current_exception.h
     support/given_variables.cc support/given_variables.h

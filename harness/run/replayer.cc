@@ -13,6 +13,7 @@
 #include "harness/run/run_points.h"
 #include "harness/run/subscriptions.h"
 #include "harness/store/simulated.h"
+#include "harness/store/waited_days.h"
 #include "harness/workload/cascade/listed_pause.h"
 #include "harness/workload/plan/guide.h"
 #include "harness/workload/plan/script_rules.h"
@@ -369,8 +370,9 @@ void Replayer::note_outcome(Client& client, const ClientCall& made, const Result
 
 // Only a read that overlaps nothing can wait for a write.
 Result<Reply> Replayer::perform_other(Client& client, const Act& act, ClientCall& made) {
-  Result<Reply> reply = calls_.methods().perform(made, client.powers, times_.call_deadline);
   const ScriptEntry& entry = *act.entry;
+  const Time days = simulation_ != nullptr ? days_waited_by(entry.invocation) : Time::zero();
+  Result<Reply> reply = calls_.methods().perform(made, client.powers, times_.call_deadline + days);
   if (entry.awaits == ScriptEntry::Await::kNo || !entry.is(Verb::kInvoke) ||
       !places_[act.begins].is_firm) {
     return reply;

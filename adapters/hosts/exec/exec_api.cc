@@ -22,6 +22,7 @@
 #include "harness/store/parsed_offers.h"
 #include "harness/store/point_channel.h"
 #include "harness/store/table/store_error.h"
+#include "harness/store/waited_days.h"
 #include "harness/support/files/files.h"
 #include "harness/support/secrets.h"
 #include "harness/workload/table/network/network_offer.h"
@@ -407,15 +408,9 @@ Result<ApiReply> ExecApi::make_call(std::uint64_t session, ClientId client, cons
     if (const Result<void> reopened = reopen_(); !reopened) return reopened.error();
     return ApiReply{ApiReply::Status::kOk};
   }
-  if (pass_days_ && call.verb == ApiVerb::kWait) {
-    // The clock counts nanoseconds, and has room for centuries.
-    constexpr double kWaitMsMax = 1e12;
-    const std::chrono::milliseconds time(
-        std::llround(std::min(call.arguments.at(0).number(), kWaitMsMax)));
-    if (time > std::chrono::days(1)) {
-      pass_days_(time);
-      return ApiReply{ApiReply::Status::kOk};
-    }
+  if (const Time days = days_waited_by(call); pass_days_ && days > Time::zero()) {
+    pass_days_(days);
+    return ApiReply{ApiReply::Status::kOk};
   }
   ApiCall made{call, {}, client, 1, 2};
   const auto sent = send_guarded(session, {&made, 1}, std::min(wait, call_timeout_));

@@ -35,6 +35,10 @@ bool is_housekeeping(const SimulatedStep& call) {
   return call.text == "reset" || call.text == "open" || call.text == "close";
 }
 
+bool is_plain_read_of_s3(const SimulatedStep& step) {
+  return step.fault.empty() && (step.text.starts_with("GET ") || step.text.starts_with("HEAD "));
+}
+
 /// Whether `step` adds nothing to the one before it.
 bool follows_as_usual(const SimulatedStep& before, const SimulatedStep& step) {
   if (step.kind == StepKind::kTimer) return before.kind == StepKind::kTimer;
@@ -73,7 +77,17 @@ std::vector<std::string> step_lines(const std::vector<SimulatedStep>& steps,
 }
 
 void add_step_notes(const std::vector<SimulatedStep>& steps, std::vector<std::string>& notes) {
-  for (std::string& line : step_lines(steps, kStepLinesInReport)) notes.push_back(std::move(line));
+  const std::vector<std::string> lines = step_lines(steps, kStepLinesInReport);
+  // Most requests of a real library are reads, so the rest may still fit.
+  if (std::vector<SimulatedStep> some = steps;
+      lines.size() == 1 && std::erase_if(some, is_plain_read_of_s3) > 0) {
+    std::vector<std::string> fewer = step_lines(some, kStepLinesInReport);
+    if (fewer.size() > 1) {
+      fewer.front() = "calls and their writes, in the order of their effects (ms, client):";
+      notes.insert(notes.end(), fewer.begin(), fewer.end());
+    }
+  }
+  notes.insert(notes.end(), lines.begin(), lines.end());
 }
 
 Attempt<void> write_steps(const std::string& folder, const std::vector<SimulatedStep>& steps) {
