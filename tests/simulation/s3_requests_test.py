@@ -1,10 +1,11 @@
-"""SimulatedS3 of both libraries: the 501 rule, conditions by date, checksums, limits and endpoints.
+"""SimulatedS3 of both libraries, and the S3 endpoint: the 501 rule, conditions by date, checksums, limits and endpoints.
 
 The expected answers follow the S3 API reference and RFC 7232. The CRCs are the published check values of "123456789".
 """
 
 import base64
 import hashlib
+import http.client
 import importlib.util
 import json
 import re
@@ -12,7 +13,7 @@ import sys
 from typing import Any
 
 from tests.program import SOURCE
-from tests.simulation.simulation_case import SimulationCase
+from tests.s3_endpoint.endpoint_case import EndpointCase
 
 # Each reads scripts, and prints the responses. A script has the options of a new SimulatedS3 and its requests.
 NODE = """
@@ -120,7 +121,17 @@ def encoded(digest: bytes) -> str:
     return base64.b64encode(digest).decode()
 
 
-class S3Requests(SimulationCase):
+class S3Requests(EndpointCase):
+    def responses_of_endpoint(self, steps: list[Step]) -> list[Any]:
+        connection = http.client.HTTPConnection(self.plain_endpoint().removeprefix("http://"))
+        self.addCleanup(connection.close)
+        responses = []
+        for method, url, headers, body, _ in steps:
+            connection.request(method, f"/bucket{url}", body.encode(), headers)
+            response = connection.getresponse()
+            responses.append([response.status, dict(response.getheaders()), response.read().decode()])
+        return responses
+
     def assert_scripts(self, *scripts: tuple[dict[str, Any], list[Step]]) -> None:
         self.install_node_library()
         self.write("ask.js", NODE)
@@ -129,11 +140,15 @@ class S3Requests(SimulationCase):
             [options, [[method, url if "://" in url else BUCKET + url, headers, body] for method, url, headers, body, _ in steps]]
             for options, steps in scripts
         ]))
-        for command in ("node ask.js", "python3 ask.py"):
-            for (_, steps), responses in zip(scripts, json.loads(self.sh(command)), strict=True):
-                for step, (status, headers, body) in zip(steps, responses, strict=True):
-                    told = f"{status} {json.dumps(headers, sort_keys=True)} {body}"
-                    self.assertRegex(told, re.compile(f"^{step[4]}", re.S), f"{command}: {str(step)[:300]}")
+        found = [(command, steps, responses) for command in ("node ask.js", "python3 ask.py")
+                 for (_, steps), responses in zip(scripts, json.loads(self.sh(command)), strict=True)]
+        # The endpoint has one address, and no options.
+        found += [("the endpoint", steps, self.responses_of_endpoint(steps))
+                  for options, steps in scripts if not options and not any("://" in step[1] for step in steps)]
+        for server, steps, responses in found:
+            for step, (status, headers, body) in zip(steps, responses, strict=True):
+                told = f"{status} {json.dumps(headers, sort_keys=True)} {body}"
+                self.assertRegex(told, re.compile(f"^{step[4]}", re.S), f"{server}: {str(step)[:300]}")
 
     def test_what_is_not_implemented_is_501_and_changes_nothing(self) -> None:
         refused = [
@@ -174,6 +189,57 @@ class S3Requests(SimulationCase):
             words = [f"exec:{command} ?append", "--seed", "1", "--runs", "2", "--shrink-time", "0", "--out", out]
             self.assertIn("problem: SimulatedS3 does not implement PUT ?append", self.sh(asserting.format(json.dumps(words)), 1))
             self.assertIn("-> 501 SimulatedS3 does not implement PUT ?append", self.read(f"{out}/*/steps.txt"))
+
+    def test_the_location_of_a_bucket(self) -> None:
+        self.assert_scripts(({}, [("GET", path, {}, "", "200.*<LocationConstraint></") for path in ("?location", "/?location=")]))
+
+    def test_conditional_writes_and_ranges(self) -> None:
+        self.assert_scripts(({}, [
+            ("PUT", "/k", {"if-match": ETAG}, "", "404"),
+            ("PUT", "/k", {"if-none-match": "*"}, BODY, f"200.*{ETAG[1:-1]}"),
+            *((method, "/k", {"if-match": '"other"'}, "", "412") for method in ("PUT", "DELETE", "GET")),
+            ("PUT", "/k", {"if-none-match": "*"}, "", "412"),
+            ("HEAD", "/k", {}, "", '200.*"content-length": "9".*} $'),
+            *(("GET", "/k", {"range": f"bytes={asked}"}, "", expected) for asked, expected in (
+                ("2-3", "206.*2-3/9.* 34$"), ("7-", "206.* 89$"), ("7-99", "206.*7-8/9"), ("-99", f"206.* {BODY}$"), ("9-", "416"), ("-0", "416"))),
+            ("PUT", "/copy", COPY | {"if-none-match": "*"}, "", "200.*CopyObjectResult"),
+            ("PUT", "/copy", COPY | {"if-none-match": "*"}, "", "412"),
+            ("DELETE", "/k", {"if-match": ETAG}, "", "204"),
+            ("GET", "/k", {}, "", "404.*NoSuchKey"),
+            ("GET", "/copy", {}, "", f"200.* {BODY}$"),
+        ]))
+
+    def test_listings(self) -> None:
+        def listed(query: str, *names: str, rest: str = "") -> Step:
+            rows = ".*".join(f"<(Key|CommonPrefixes><Prefix)>{re.escape(name)}<" for name in names)
+            return "GET", f"?{query}", {}, "", f"200(?=.*{rest})(?!(.*<(Key|CommonPrefixes)>){{{len(names) + 1}}}).*{rows}"
+
+        self.assert_scripts(({}, [
+            *(("PUT", f"/{key}", {}, "", "200") for key in ("a/1", "a/2", "b%20%26", "c", "d/1", "gone")),
+            ("POST", "?delete", {}, "<Delete><Object><Key>gone</Key></Object></Delete>", "200.*<Deleted><Key>gone<"),
+            listed("list-type=2", "a/1", "a/2", "b &amp;", "c", "d/1", rest="<KeyCount>5<"),
+            listed("list-type=2&delimiter=/", "b &amp;", "c", "a/", "d/"),
+            listed("list-type=2&prefix=a%2F&start-after=a/1", "a/2"),
+            listed("list-type=2&prefix=b&encoding-type=url", "b%20%26"),
+            listed("list-type=2&max-keys=1", "a/1", rest="<NextContinuationToken>"),
+            listed("max-keys=1&delimiter=/", "a/", rest="<NextMarker>a/<"),
+            listed("marker=a/&delimiter=/&max-keys=2", "b &amp;", "c", rest="<IsTruncated>true"),
+        ]))
+
+    def test_versions(self) -> None:
+        self.assert_scripts(({}, [
+            ("PUT", "?versioning", {}, "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>", "200"),
+            ("GET", "?versioning", {}, "", "200.*Enabled"),
+            ("PUT", "/k", {}, BODY, "200.*v00000001"),
+            ("DELETE", "/k", {}, "", "204.*delete-marker.*v00000002"),
+            ("GET", "/k", {}, "", "404.*delete-marker"),
+            ("GET", "/k?versionId=v00000002", {}, "", "405"),
+            ("GET", "/k?versionId=v00000001", {}, "", f"200.* {BODY}$"),
+            ("GET", "?versions&max-keys=1", {}, "", "200.*<NextVersionIdMarker>v00000002.*<DeleteMarker>.*<IsLatest>true(?!.*<Version>)"),
+            ("GET", "?versions&key-marker=k&version-id-marker=v00000002", {}, "", "200(?!.*<DeleteMarker>).*v00000001.*<IsLatest>false"),
+            ("DELETE", "/k?versionId=v00000002", {}, "", "204"),
+            UNCHANGED,
+        ]))
 
     def test_conditions_by_date(self) -> None:
         steps = [PUT]

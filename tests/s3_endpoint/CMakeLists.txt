@@ -1,0 +1,13 @@
+causalcheck_add_python_test(s3_endpoint/s3_endpoint_test.py)
+causalcheck_add_python_test(s3_endpoint/s3_guard_test.py)
+causalcheck_add_python_test(s3_endpoint/s3_languages_test.py)
+
+set(objects ${PROJECT_SOURCE_DIR}/fixtures/s3/objects_test.cc)
+_causalcheck_name_files(${objects})
+if(TARGET causalcheck::http AND NOT CAUSALCHECK_SANITIZE)
+  add_executable(s3_objects_test ${objects})
+  target_link_libraries(s3_objects_test PRIVATE causalcheck::http causalcheck::store_test GTest::gtest_main)
+  _causalcheck_test_options(s3_objects_test)
+  causalcheck_tests_need(s3_languages_test TARGETS s3_objects_test)
+  set_property(TEST s3_languages_test PROPERTY ENVIRONMENT "S3_OBJECTS_TEST=$<TARGET_FILE:s3_objects_test>")
+endif()

@@ -1,0 +1,95 @@
+"""probe.py WORD...: a map with one object for each key, which does what the words say. It repeats no request."""
+
+import asyncio
+import ctypes
+import http.client
+import json
+import os
+import queue
+import select
+import subprocess
+import sys
+import threading
+import time
+
+from causalcheck.api import serve
+
+WORDS = sys.argv[1:]
+SLEEPS = {
+    "sleep": lambda: time.sleep(1),
+    "event": lambda: threading.Event().wait(1),
+    "select": lambda: select.select([], [], [], 1),
+    "poll": lambda: select.poll().poll(1000),
+    "asyncio": lambda: asyncio.run(asyncio.sleep(1)),
+    "process": lambda: subprocess.run(["sleep", "1"], check=True),
+}
+
+
+def send(url, method, path, body=None, **headers):
+    connection = http.client.HTTPConnection(url.removeprefix("http://"))
+    try:
+        connection.request(method, path, body, {name.replace("_", "-"): value for name, value in headers.items()})
+        response = connection.getresponse()
+        content = response.read().decode()
+    except (OSError, http.client.HTTPException) as error:
+        raise OSError(f"saw {type(error).__name__}") from None
+    finally:
+        connection.close()
+    if response.status not in (200, 404):
+        raise OSError(f"saw {response.status}")
+    return content if response.status == 200 else None
+
+
+def note(**facts):
+    with open("facts", "a") as file:
+        print(json.dumps(facts), file=file)
+
+
+def make(env):
+    url = os.environ.get("OTHER_ENDPOINT") or env.s3.endpoint
+    bucket, stop = "/" + os.environ.get("BUCKET", env.name), queue.Queue()
+    if "environment" in WORDS:
+        note(**os.environ)
+    if "creates" in WORDS:
+        send(url, "PUT", f"{bucket}/created", "", if_none_match="*")
+
+    def renew():
+        while True:
+            try:
+                return stop.get(timeout=60)
+            except queue.Empty:
+                send(url, "PUT", f"{bucket}/lease", "")
+
+    def put(key, value):
+        if "aborts" in WORDS and value == "v2":
+            os.abort()
+        if "timerfd" in WORDS:
+            libc = ctypes.CDLL(None)
+            timer = libc.timerfd_create(time.CLOCK_MONOTONIC, 0)
+            libc.timerfd_settime(timer, 0, (ctypes.c_long * 4)(0, 0, 0, 1_000_000), None)
+            os.read(timer, 8)
+            os.close(timer)
+        for name in SLEEPS if "sleeps" in WORDS else ():
+            began = time.time()
+            SLEEPS[name]()
+            note(name=name, seconds=time.time() - began)
+        try:
+            send(url, "PUT", f"{bucket}/{key}", value)
+        except OSError:
+            if "retries" not in WORDS:
+                raise
+            send(url, "PUT", f"{bucket}/{key}", value)
+        if "notes" in WORDS:
+            note(process=os.getpid(), endpoint=url, name=env.name, time=time.time())
+
+    if "renews" in WORDS:
+        threading.Thread(target=renew, daemon=True).start()
+    table = {"put": put, "get": lambda key: send(url, "GET", f"{bucket}/{key}")}
+    if "memory" in WORDS:
+        data = {}
+        table = {"put": lambda key, value: (note(wrote=key), data.update({key: value})), "get": data.get}
+    return {**table, **({"connect": lambda _: table} if "connects" in WORDS else {}), "close": lambda: stop.put(None),
+            "contract": {"consistency": "linearizable", "keys": ["plain"]}}
+
+
+serve(make, s3="flag" not in WORDS)

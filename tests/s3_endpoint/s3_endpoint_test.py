@@ -1,0 +1,109 @@
+"""Processes that speak HTTP to the S3 endpoint: their faults, their clock, and the bugs that small programs find in them."""
+
+import json
+
+from tests.program import FIND_ONLY, SOURCE, UNTIMED
+from tests.s3_endpoint.endpoint_case import PROBE, EndpointCase
+
+LAKE = f"python3 {SOURCE}/fixtures/s3/lake.py"
+DAY_MS = 86_400_000
+GET = {"invoke": "get", "args": ["a"], "client": "B"}
+WEEK = {"invoke": "wait", "args": [8 * DAY_MS, False]}
+
+
+def put(value="v1", fault=None, how=0, **members):
+    struck = {"hold": {"write": 0}, "faults": [{"inject": fault, "how": how}]} if fault else {}
+    return {"invoke": "put", "args": ["a", value], **struck, **members}
+
+
+class Faults(EndpointCase):
+    def test_each_has_its_shape_and_its_effect(self):
+        for fault, how, seen, value in (
+            ("drop-answer", 8, "500", '"v1"'), ("drop-answer", 0, "RemoteDisconnected", '"v1"'), ("reset", 0, "ConnectionResetError", '"v1"'),
+            ("drop-request", 0, "RemoteDisconnected", ""), ("refuse", 0, "ConnectionResetError", ""), ("throttle", 0, "503", ""),
+            ("conflict", 0, "409", ""), ("late-request", 0, "RemoteDisconnected", '"v1"'),
+        ):
+            said = self.replay(PROBE, [put("v1", fault, how), {"invoke": "wait", "args": [100, False]}, GET])
+            self.assertRegex(said, rf"(?s)A +fails: [^\n]*saw {seen}.*B +returns ?{value}\n", fault)
+
+    def test_a_response_is_cut_short(self):
+        self.assertIn("saw IncompleteRead", self.replay(PROBE, [put(), {**GET, "hold": {"gate": 0}, "faults": [{"inject": "truncate"}]}]))
+
+    def test_a_killed_client_gets_a_new_process(self):
+        said = self.replay(f"{PROBE} notes", [put(), put("v2", "restart-client"), GET, put("v3")])
+        self.assertRegex(said, r'(?s)the client dies.*B +returns "v1"')
+        before, after = self.facts()
+        self.assertNotEqual(before["process"], after["process"])
+
+    def test_the_steps_say_that_a_request_was_applied_twice(self):
+        self.assertIn("PUT run/a -> 200, applied twice", self.replay(f"{PROBE} retries", [put("v1", "drop-answer")]))
+
+    def test_simulated_s3_answers_500_too_but_not_in_a_plan_of_older_rules(self):
+        script = [{"invoke": "increment", "args": ["a", 1], "hold": {"write": 1}, "faults": [{"inject": "drop-answer", "how": 8}]}]
+        self.assertIn("500 after the effect", self.replay(f"{LAKE} simulated commits-twice", script, 1))
+        self.assertIn("response lost", self.replay(f"{LAKE} simulated commits-twice", script, 0, choices=[], simulation_rules=2))
+
+
+class Clients(EndpointCase):
+    def test_each_has_a_process_and_a_port_and_all_have_one_bucket(self):
+        self.replay(f"{PROBE} notes", [put(), put("v2", client="B")])
+        first, second = self.facts()
+        self.assertEqual([first[name] == second[name] for name in ("process", "endpoint", "name")], [False, False, True])
+
+    def test_with_connect_only_the_first_process_creates_the_store(self):
+        self.assertIn('returns "v1"', self.replay(f"{PROBE} creates connects", [put(), GET]))
+        self.assertIn("It has to open the store if that exists", self.replay(f"{PROBE} creates", [put(), GET], 2))
+
+    def test_a_crash_is_a_failure_of_the_store(self):
+        self.replay(f"{PROBE} aborts", [put(client="B")])
+        self.assertRegex(self.replay(f"{PROBE} aborts", [put("v2", client="B")], 1), "the store crashed: .*signal 6")
+
+
+class Clock(EndpointCase):
+    def test_every_kind_of_sleep_takes_its_time_on_the_virtual_clock(self):
+        self.assertRegex(self.replay(f"{PROBE} sleeps", [put()]), r"\n +6\d\d\d +A +returns")
+        self.assertEqual([round(one["seconds"], 1) for one in self.facts()], [1.0] * 6)
+
+    def days_between_writes(self, words, flags=""):
+        said = self.replay(f"{PROBE} notes {words}", [put(), WEEK, put("v2", client="B")], flags=flags)
+        before, after = self.facts()
+        return round((after["time"] - before["time"]) / 86_400), said
+
+    def test_days_pass_for_all_clients(self):
+        self.assertEqual(self.days_between_writes("")[0], 8)
+
+    def test_they_do_not_outrun_a_client_that_renews_a_lease(self):
+        days, said = self.days_between_writes("renews")
+        self.assertEqual(days, 0)
+        self.assertIn("old data was not tested", said)
+
+    def test_a_timer_of_the_kernel_needs_real_time(self):
+        self.assertIn("add --env CAUSALCHECK_S3_TIME=real", self.replay(f"{PROBE} timerfd", [put()], 2))
+        self.replay(f"{PROBE} timerfd", [put(), GET], flags="--env CAUSALCHECK_S3_TIME=real")
+
+
+class PlantedBugs(EndpointCase):
+    def find(self, words, faults, shrinking=FIND_ONLY):
+        return self.result(f"fuzz 'exec:{LAKE} {words}' --faults {faults} --seed 1 --runs 2000 --events 8 --jobs 1 {shrinking}", 1)["violations"][0]
+
+    def test_the_correct_store_holds(self):
+        for words in "", "simulated":
+            self.result(f"fuzz 'exec:{LAKE} {words}' --faults heavy --seed 1 --runs 30 --events 8 --jobs 1")
+
+    def test_a_race_is_shrunk_and_replayed_with_its_names_numbered(self):
+        folder = self.find("blind-commit", "none", UNTIMED)["shrunk"]["folder"]
+        self.assertLessEqual(len(self.calls_of(folder)), 4)
+        self.assertRegex(self.read(f"{folder}/steps.txt"), r"(?s)PUT run/blobs/#1 .*PUT run/blobs/#2 ")
+        self.assertIn("10 of 10", self.sh(f"causalcheck replay {folder}", 1))
+        self.assertEqual([*self.folder.glob("**/regression*")], [], "a plain test would run with the user's credentials")
+
+    def test_a_commit_that_is_repeated_after_a_500(self):
+        for words in "", "simulated":
+            self.find(f"commits-twice {words}", "drop-answer")
+
+    def test_a_vacuum_that_a_pause_outlasts(self):
+        self.find("short-grace", "pause")
+
+    def test_a_vacuum_that_takes_old_data(self):
+        for words in "", "simulated":
+            self.assertIn(json.dumps("wait"), self.read(f"{self.find(f'by-age {words}', 'none')['folder']}/plan.json"))
