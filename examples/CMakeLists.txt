@@ -21,3 +21,16 @@ if(TARGET causalcheck::store_test)
                             DEPS causalcheck::store_test GTest::gtest_main ${LIBRAFT})
   endif()
 endif()
+
+# Apache Arrow over the S3 endpoint. Debian has no Arrow, so scripts/s3-libraries names the folder of one.
+set(CAUSALCHECK_ARROW "" CACHE PATH "Where Apache Arrow with S3 is installed, for examples/s3/arrow_test.cc")
+_causalcheck_name_files(s3/arrow_test.cc)
+if(TARGET causalcheck::store_test AND EXISTS "${CAUSALCHECK_ARROW}/lib/libarrow.so")
+  causalcheck_add_program(NAME arrow_test SOURCES s3/arrow_test.cc
+                          DEPS causalcheck::store_test GTest::gtest_main ${CAUSALCHECK_ARROW}/lib/libarrow.so)
+  target_include_directories(arrow_test PRIVATE ${PROJECT_BINARY_DIR}/moved_headers/harness)
+  # Its other headers and libraries must not take the place of the system's.
+  target_compile_options(arrow_test PRIVATE -idirafter ${CAUSALCHECK_ARROW}/include)
+  target_link_options(arrow_test PRIVATE LINKER:--allow-shlib-undefined)
+  set_target_properties(arrow_test PROPERTIES EXCLUDE_FROM_ALL ON)
+endif()

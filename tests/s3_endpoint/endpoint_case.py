@@ -23,10 +23,11 @@ class EndpointCase(SimulationCase):
         return str(server.stdout.readline().strip())
 
     def replay(self, program: str, script: list[Any], code: int = 0, flags: str = "", **members: object) -> str:
+        script = [*script, {"invoke": "get", "args": ["z"]}]  # a run without a result has no verdict
         self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": f"exec:{program}",
                                             "store": "disposable", "script": script, **members}))
         return self.sh(f"causalcheck replay plan.json --times 1 {flags}", code)
 
     def facts(self) -> list[Any]:
-        """What probe.py has noted."""
+        """What probe.py has noted. A replay may make its run twice."""
         return [json.loads(line) for line in self.read("facts").splitlines()]

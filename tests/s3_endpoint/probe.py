@@ -28,7 +28,7 @@ SLEEPS = {
 def send(url, method, path, body=None, **headers):
     connection = http.client.HTTPConnection(url.removeprefix("http://"))
     try:
-        connection.request(method, path, body, {name.replace("_", "-"): value for name, value in headers.items()})
+        connection.request(method, path, body and body.encode(), {name.replace("_", "-"): value for name, value in headers.items()})
         response = connection.getresponse()
         content = response.read().decode()
     except (OSError, http.client.HTTPException) as error:

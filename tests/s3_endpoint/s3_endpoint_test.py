@@ -32,7 +32,7 @@ class Faults(EndpointCase):
     def test_a_killed_client_gets_a_new_process(self):
         said = self.replay(f"{PROBE} notes", [put(), put("v2", "restart-client"), GET, put("v3")])
         self.assertRegex(said, r'(?s)the client dies.*B +returns "v1"')
-        before, after = self.facts()
+        before, after = self.facts()[:2]
         self.assertNotEqual(before["process"], after["process"])
 
     def test_the_steps_say_that_a_request_was_applied_twice(self):
@@ -47,7 +47,7 @@ class Faults(EndpointCase):
 class Clients(EndpointCase):
     def test_each_has_a_process_and_a_port_and_all_have_one_bucket(self):
         self.replay(f"{PROBE} notes", [put(), put("v2", client="B")])
-        first, second = self.facts()
+        first, second = self.facts()[:2]
         self.assertEqual([first[name] == second[name] for name in ("process", "endpoint", "name")], [False, False, True])
 
     def test_with_connect_only_the_first_process_creates_the_store(self):
@@ -62,11 +62,11 @@ class Clients(EndpointCase):
 class Clock(EndpointCase):
     def test_every_kind_of_sleep_takes_its_time_on_the_virtual_clock(self):
         self.assertRegex(self.replay(f"{PROBE} sleeps", [put()]), r"\n +6\d\d\d +A +returns")
-        self.assertEqual([round(one["seconds"], 1) for one in self.facts()], [1.0] * 6)
+        self.assertEqual([round(one["seconds"], 1) for one in self.facts()[:6]], [1.0] * 6)
 
     def days_between_writes(self, words, flags=""):
         said = self.replay(f"{PROBE} notes {words}", [put(), WEEK, put("v2", client="B")], flags=flags)
-        before, after = self.facts()
+        before, after = self.facts()[:2]
         return round((after["time"] - before["time"]) / 86_400), said
 
     def test_days_pass_for_all_clients(self):

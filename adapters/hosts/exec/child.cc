@@ -93,8 +93,14 @@ std::size_t program_of(const std::string& command) {
   }
 }
 
-/// What the shell is to run. It waits beside what it starts and keeps its output open, so that
-/// nobody would notice when the program closes it: of a single program it takes the place.
+// Looks once even if `deadline` has passed.
+bool is_ready(int descriptor, short events, Child::Clock::time_point deadline) {
+  pollfd one{descriptor, events, 0};
+  return wait_for_descriptor(descriptor, events, deadline) || ::poll(&one, 1, 0) > 0;
+}
+
+}  // namespace
+
 std::string in_place_of_shell(const std::string& command) {
   const std::size_t begin = program_of(command);
   const std::string program = command.substr(begin, command.find(' ', begin) - begin);
@@ -107,14 +113,6 @@ std::string in_place_of_shell(const std::string& command) {
                      (program != "." && find_program(program, "").has_value());
   return found ? command.substr(0, begin) + "exec " + command.substr(begin) : command;
 }
-
-// Looks once even if `deadline` has passed.
-bool is_ready(int descriptor, short events, Child::Clock::time_point deadline) {
-  pollfd one{descriptor, events, 0};
-  return wait_for_descriptor(descriptor, events, deadline) || ::poll(&one, 1, 0) > 0;
-}
-
-}  // namespace
 
 class Child::Process {
  public:

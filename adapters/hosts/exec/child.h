@@ -15,6 +15,10 @@
 
 namespace causalcheck {
 
+/// What /bin/sh is to run for `command`. A shell waits beside what it starts and keeps its output
+/// open, so that nobody would notice when the program closes it: a single program takes its place.
+[[nodiscard]] std::string in_place_of_shell(const std::string& command);
+
 /// A program that runs beside this one and is talked to in lines: what is written to it is its
 /// standard input, what it prints is read line by line, and what it says on standard error is kept.
 ///

@@ -18,9 +18,10 @@ Result<std::unique_ptr<ExecBackend>> start_over_s3(const std::string& spec,
                  "where OpenSSL and pugixml are installed");
   }
   setup.may_start_slowly = true;
-  return ExecBackend::start(spec,
-                            "exec " + shell_word(program->string()) + " -- " + shell_word(command),
-                            std::move(setup));
+  return ExecBackend::start(
+      spec,
+      "exec " + shell_word(program->string()) + " -- " + shell_word(in_place_of_shell(command)),
+      std::move(setup));
 }
 
 Result<std::unique_ptr<ExecBackend>> start_adapter(const std::string& spec,

@@ -164,6 +164,11 @@ void adapt_offer(Json& offer) {
     offer.erase(name);
   for (const char* const name : {"disposable", "owned", "apart", "connects", "overlaps", "settles"})
     offer[name] = true;
+  // Otherwise thousands of writes would try whether the store is a cache.
+  const Json& contract = member(offer, "contract");
+  if (offer.contains("verbs") && member(contract, "evicts").is_null() &&
+      member(contract, "capacity").is_null())
+    offer["contract"]["evicts"] = false;
 }
 
 Json end_of_run_request() {

@@ -82,7 +82,7 @@ std::string calls_in_words(const nlohmann::json& calls) {
 std::string results_in_words(const nlohmann::json& api, bool hides_lists) {
   const nlohmann::json problems = api.value("problems", nlohmann::json::array());
   if (problems.is_array() && problems.size() == 1 && problems[0].is_array() &&
-      problems[0].size() == 3) {
+      problems[0].size() >= 3) {
     return problems[0][1] == "skipped" ? "is skipped" : "fails: " + dump_json(problems[0][2]);
   }
   if (hides_lists && std::ranges::any_of(api["results"], &nlohmann::json::is_array))
