@@ -300,9 +300,13 @@ class ShrinkSearch {
                            in_folder);
     }
     if (!found_.plan_run && runner.simulation() == nullptr) return std::nullopt;
-    const RunResult run = runner_->again(found_.plan, nullptr);
-    if (run.failure || !classes_of(run).contains(wanted_)) return std::nullopt;
-    return FailedScript{runner.script_plan(found_.plan), runner.history(), run.report};
+    for (std::uint32_t left = times_again(runner); left > 0; --left) {
+      const RunResult run = runner_->again(found_.plan, nullptr);
+      if (run.failure) break;
+      if (classes_of(run).contains(wanted_))
+        return FailedScript{runner.script_plan(found_.plan), runner.history(), run.report};
+    }
+    return std::nullopt;
   }
 
   std::optional<ShrinkResult> by_script() {

@@ -49,6 +49,10 @@ bool ThreadWatch::sleeps(pid_t process, pid_t thread) {
 }
 
 bool ThreadWatch::all_sleep() {
+  if (last_running_ && !sleeps(last_running_->first, last_running_->second) &&
+      states_[last_running_->second].is_open())
+    return false;
+  last_running_.reset();
   const std::int64_t before = processor_time();
   std::size_t threads = 0;
   for (const pid_t process : processes_) {
@@ -58,7 +62,10 @@ bool ThreadWatch::all_sleep() {
     checked(folder == nullptr && process == root_ ? -1 : 0, "reading /proc");
     while (const dirent* const entry = folder == nullptr ? nullptr : ::readdir(folder.get())) {
       const auto thread = static_cast<pid_t>(std::strtol(&entry->d_name[0], nullptr, 10));
-      if (thread != 0 && !sleeps(process, thread)) return false;
+      if (thread != 0 && !sleeps(process, thread)) {
+        last_running_.emplace(process, thread);
+        return false;
+      }
       ++threads;
     }
   }

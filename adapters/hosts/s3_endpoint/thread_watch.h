@@ -4,6 +4,8 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
+#include <utility>
 #include <vector>
 
 #include "harness/support/files/file_descriptor.h"
@@ -26,7 +28,8 @@ class ThreadWatch {
 
   const pid_t root_;
   std::vector<pid_t> processes_;
-  std::map<pid_t, FileDescriptor> states_{};  // by thread: its file in /proc
+  std::map<pid_t, FileDescriptor> states_{};               // by thread: its file in /proc
+  std::optional<std::pair<pid_t, pid_t>> last_running_{};  // a process and its thread; asked first
 };
 
 }  // namespace causalcheck::s3
