@@ -3,6 +3,7 @@
 // the write of another client.
 #include <arrow/filesystem/s3fs.h>
 #include <arrow/io/interfaces.h>
+#include <arrow/result.h>
 #include <causalcheck/gtest.h>
 
 #include <memory>

@@ -69,7 +69,7 @@ def make(env):
             libc.timerfd_settime(timer, 0, (ctypes.c_long * 4)(0, 0, 0, 1_000_000), None)
             os.read(timer, 8)
             os.close(timer)
-        for name in SLEEPS if "sleeps" in WORDS else ():
+        for name in SLEEPS if "sleeps" in WORDS and key == "a" else ():
             began = time.time()
             SLEEPS[name]()
             note(name=name, seconds=time.time() - began)
@@ -79,7 +79,7 @@ def make(env):
             if "retries" not in WORDS:
                 raise
             send(url, "PUT", f"{bucket}/{key}", value)
-        if "notes" in WORDS:
+        if "notes" in WORDS and key == "a":
             note(process=os.getpid(), endpoint=url, name=env.name, time=time.time())
 
     if "renews" in WORDS:

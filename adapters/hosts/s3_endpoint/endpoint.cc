@@ -70,7 +70,7 @@ void Endpoint::begin_run(const Json& line) {
   sessions_.clear();
   // Dates have whole seconds, so each run begins at the same place within one.
   start_ = std::chrono::ceil<std::chrono::minutes>(launcher_.now());
-  first_moment_ = start_;
+  origin_of_times_ = start_ - std::chrono::days(1);
   now_ = Time::zero();
   launcher_.advance_to(start_);
   // The harness gives a reset as long as a call, and a step three times that.
@@ -299,7 +299,7 @@ void Endpoint::pass_on(Client& client, const std::string& line) {
   if (api.contains("times")) {
     for (Json& time : response["api"]["times"]) {
       if (time.is_number())
-        time = time.get<double>() - static_cast<double>(first_moment_ / milliseconds(1));
+        time = time.get<double>() - static_cast<double>(origin_of_times_ / milliseconds(1));
     }
   }
   out_ << line_of(response) << '\n';

@@ -84,7 +84,7 @@ class Endpoint {
   Json reset_{};  // the request, as clients get it
   std::optional<Gates> gates_{};
   std::map<std::uint64_t, Json> sessions_{};  // the request that has opened each
-  Time first_moment_{};
+  Time origin_of_times_{};                    // in responses, so that every run has the same
   Time start_{};  // the moment for which the harness has the time 0; it moves if a client is ahead
   Time now_{};    // of the harness
   Time call_timeout_{};
