@@ -156,7 +156,7 @@ HostedStore::HostedStore(const MakeApiTable& make, const StoreOptions& options, 
     if (const Attempt<void> fits = fits_options(table, options); !fits)
       throw AdapterMisuse(fits.error().text);
     table.disposable = table.disposable || options.disposable;
-    if (options.clock) table.clock = options.clock;
+    if (options.clock || options.s3) table.clock = options.clock.value_or(false);
     return table;
   };
   const TableProcess process{.is_in_folder = options.folder,
