@@ -1,7 +1,5 @@
 """Processes that speak HTTP to the S3 endpoint: their faults, their clock, and the bugs that small programs find in them."""
 
-import json
-
 from tests.program import FIND_ONLY, SOURCE, UNTIMED
 from tests.s3_endpoint.endpoint_case import PROBE, EndpointCase
 
@@ -91,7 +89,7 @@ class PlantedBugs(EndpointCase):
             self.result(f"fuzz 'exec:{LAKE} {words}' --faults heavy --seed 1 --runs 30 --events 8 --jobs 1")
 
     def test_a_race_is_shrunk_and_replayed_with_its_names_numbered(self):
-        folder = self.find("blind-commit", "none", UNTIMED)["shrunk"]["folder"]
+        folder = self.find("blind-commit", "none", UNTIMED)["artifact"] + "/shrunk"
         self.assertLessEqual(len(self.calls_of(folder)), 4)
         self.assertRegex(self.read(f"{folder}/steps.txt"), r"(?s)PUT run/blobs/#1 .*PUT run/blobs/#2 ")
         self.assertIn("10 of 10", self.sh(f"causalcheck replay {folder}", 1))
@@ -106,4 +104,4 @@ class PlantedBugs(EndpointCase):
 
     def test_a_vacuum_that_takes_old_data(self):
         for words in "", "simulated":
-            self.assertIn(json.dumps("wait"), self.read(f"{self.find(f'by-age {words}', 'none')['folder']}/plan.json"))
+            self.assertIn('"wait"', self.read(f"{self.find(f'by-age {words}', 'none')['artifact']}/plan.json"))

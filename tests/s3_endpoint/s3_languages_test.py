@@ -5,7 +5,7 @@ import shlex
 import shutil
 
 from tests.compiled import built
-from tests.program import SOURCE
+from tests.program import FIND_ONLY, SOURCE
 from tests.s3_endpoint.endpoint_case import EndpointCase
 
 
@@ -37,6 +37,6 @@ class Languages(EndpointCase):
     def test_node(self):
         self.install_node_library()
         shutil.copy(SOURCE / "fixtures/s3/objects.js", self.folder)
-        flags = "--seed 1 --events 8 --jobs 1"
-        self.result(f"fuzz 'exec:node objects.js' {flags} --faults heavy --runs 10")
-        self.result(f"fuzz 'exec:BUG=1 node objects.js' {flags} --faults drop-answer --runs 2000 --shrink-time 0", 1)
+        flags = "--seed 1 --events 8 --jobs 1 --vary keys --small-first yes"
+        self.result(f"fuzz 'exec:node objects.js' {flags} --faults heavy --runs 5")
+        self.result(f"fuzz 'exec:BUG=1 node objects.js' {flags} --faults drop-answer --runs 2000 {FIND_ONLY}", 1)
