@@ -6,6 +6,7 @@
 #include <arrow/result.h>
 #include <causalcheck/gtest.h>
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <stdexcept>
@@ -35,17 +36,17 @@ class Files {
     files_ = value_of(arrow::fs::S3FileSystem::Make(options));
   }
 
-  void put(const std::string& key, int value) {
+  void put(const std::string& key, std::int64_t value) {
     const auto file = value_of(files_->OpenOutputStream(folder_ + key));
     check(file->Write(&value, sizeof value));
     check(file->Close());
   }
 
   // Arrow asks for a file's size before it reads, so values of varying size could be cut off.
-  std::optional<int> get(const std::string& key) {
+  std::optional<std::int64_t> get(const std::string& key) {
     const arrow::fs::FileInfo info = value_of(files_->GetFileInfo(folder_ + key));
     if (!info.IsFile()) return std::nullopt;
-    int value = 0;
+    std::int64_t value = 0;
     value_of(value_of(files_->OpenInputFile(info))->Read(sizeof value, &value));
     return value;
   }
@@ -63,7 +64,7 @@ const auto* const kShutdown = testing::AddGlobalTestEnvironment(new S3Shutdown);
 }  // namespace
 
 CAUSALCHECK_STORE(Arrow, KeepsFilesInS3, {.faults = "delay,refuse,throttle", .s3 = true}) {
-  return causalcheck::verbs<std::string, int>(std::make_shared<Files>(env.s3()))
+  return causalcheck::verbs<std::string, std::int64_t>(std::make_shared<Files>(env.s3()))
       .put(&Files::put)
       .get(&Files::get)
       .contract("consistency", "linearizable")

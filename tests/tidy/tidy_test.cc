@@ -67,20 +67,23 @@ TEST(Tidy, NothingThatASeedDoesNotFixDecidesARun) {
           // accepted, and names that no other run has. cpp_source.cc has the text of generated
           // tests, and no such call. store_clock.cc gives the real time to a store that asks for
           // it. It, queue_drain.cc and store_guard.cc wait for the lag of a real store, and
-          // store_lock.cc waits for another process between runs.
+          // store_lock.cc waits for another process between runs. launcher.cc names buckets, and
+          // has the real time for clients that ignore its clock. objects_test.cc is a client.
           Banned{"std::random_device",
-                 "harness/run/fresh_name.cc, harness/report/regression/cpp_source.cc"},
+                 "harness/run/fresh_name.cc, harness/report/regression/cpp_source.cc, "
+                 "adapters/hosts/s3_endpoint/launcher.cc"},
           Banned{"_distribution<", ""}, Banned{"std::mt19937", ""}, Banned{"std::rand(", ""},
           Banned{"system_clock",
                  "harness/run/run.cc, harness/run/fresh_name.cc, harness/campaign/run_facts.cc, "
-                 "harness/campaign/known/known_failures.cc, harness/store/table/store_clock.cc"},
+                 "harness/campaign/known/known_failures.cc, harness/store/table/store_clock.cc, "
+                 "adapters/hosts/s3_endpoint/launcher.cc"},
           Banned{
               "std::this_thread::sleep",
               "harness/run/schedule/threads_scheduler.cc, harness/run/schedule/steady_runtime.h, "
               "harness/cli/commands/cmd_proxy.cc, harness/report/regression/cpp_source.cc, "
               "harness/report/regression/api_source.cc, harness/store/table/store_clock.cc, "
               "harness/workload/table/queue_drain.cc, harness/workload/table/store_guard.cc, "
-              "harness/support/files/store_lock.cc"}}) {
+              "harness/support/files/store_lock.cc, fixtures/s3/objects_test.cc"}}) {
       // Tests and benchmarks may sleep and measure; a run may not.
       const bool product = !line.file.starts_with("tests/") && !line.file.starts_with("bench/");
       EXPECT_FALSE(product && line.has(banned.what) &&
@@ -93,6 +96,8 @@ TEST(Tidy, NothingThatASeedDoesNotFixDecidesARun) {
 TEST(Tidy, JsonLibraryStaysOutOfHeaders) {
   // But for json_fwd.hpp, which only declares its type.
   for (const Line& line : lines_of({".h"})) {
+    // This program passes JSON through, and no other includes its headers.
+    if (line.file == "adapters/hosts/s3_endpoint/json.h") continue;
     EXPECT_FALSE(line.has("nlohmann/json.hpp")) << line.place() << "include it in the .cc";
   }
 }

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <array>
 #include <pugixml.hpp>
-#include <random>
 #include <string_view>
 #include <utility>
 
@@ -13,6 +12,7 @@
 #include "adapters/hosts/s3_endpoint/bucket/listings.h"
 #include "adapters/hosts/s3_endpoint/bucket/operation.h"
 #include "adapters/hosts/s3_endpoint/bucket/text_pieces.h"
+#include "harness/workload/plan/split_mix.h"
 
 namespace causalcheck::s3 {
 namespace {
@@ -152,7 +152,7 @@ Response completed(const Version& object, const Request& request) {
 }  // namespace
 
 Liberties::Liberties(std::uint64_t seed) {
-  std::mt19937_64 random(seed);
+  const auto random = [&seed] { return seed = split_mix(seed); };
   // Short pages multiply the requests of a real library, so most runs have none.
   constexpr std::array<std::size_t, 4> kShortPages{1, 2, 3, 7};
   if (random() % 4 == 0) page_size = kShortPages.at(random() % kShortPages.size());
