@@ -355,6 +355,7 @@ causalcheck_add_library(
     store/reads_many.h
     store/reports_crashes.h
     store/runtime.h
+    store/s3_client.h
     store/served_store.h
     store/server_logs.h
     store/settings.cc store/settings.h
@@ -393,6 +394,7 @@ causalcheck_add_library(
     store/table/throw_site.cc
     store/table/user_code.cc store/table/user_code.h
     store/table/watched_store.cc store/table/watched_store.h
+    store/waited_days.h
 
     support/current_exception.cc support/current_exception.h
     support/given_variables.cc support/given_variables.h

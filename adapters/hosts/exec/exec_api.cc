@@ -22,6 +22,7 @@
 #include "harness/store/parsed_offers.h"
 #include "harness/store/point_channel.h"
 #include "harness/store/table/store_error.h"
+#include "harness/store/waited_days.h"
 #include "harness/support/files/files.h"
 #include "harness/support/secrets.h"
 #include "harness/workload/table/network/network_offer.h"
@@ -405,6 +406,10 @@ Result<ApiReply> ExecApi::make_call(std::uint64_t session, ClientId client, cons
   if (replaces_process(call)) {
     if (output_is_marked) channel_.mark_output(mark_of_call({call, {}, client}));
     if (const Result<void> reopened = reopen_(); !reopened) return reopened.error();
+    return ApiReply{ApiReply::Status::kOk};
+  }
+  if (const Time days = days_waited_by(call); pass_days_ && days > Time::zero()) {
+    pass_days_(days);
     return ApiReply{ApiReply::Status::kOk};
   }
   ApiCall made{call, {}, client, 1, 2};

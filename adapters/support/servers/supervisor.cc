@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "adapters/support/servers/child_process.h"
+#include "adapters/support/servers/programs.h"
 #include "harness/support/files/own_program.h"
 #include "harness/support/files/temporary_folder.h"
 
@@ -31,21 +32,9 @@ constexpr std::chrono::seconds kAnswerLimit{30};
 
 std::string reason(int error) { return std::generic_category().message(error); }
 
-/// Where the supervisor's program is: where the environment says, beside us, in the build that this
-/// library came from, or where it is installed.
 std::optional<std::filesystem::path> find_supervisor() {
   if (const char* told = std::getenv("CAUSALCHECK_SUPERVISOR"); told != nullptr) return told;
-  std::vector<std::filesystem::path> places;
-  if (const std::filesystem::path folder = own_program().parent_path(); !folder.empty()) {
-    places.push_back(folder / "causalcheck-supervisor");
-    places.push_back(folder.parent_path() / CAUSALCHECK_SUPERVISOR_FROM_PREFIX);
-  }
-  places.emplace_back(CAUSALCHECK_SUPERVISOR_BUILT);
-  places.emplace_back(CAUSALCHECK_SUPERVISOR_INSTALLED);
-  for (std::filesystem::path& place : places) {
-    if (::access(place.c_str(), X_OK) == 0) return std::move(place);
-  }
-  return std::nullopt;
+  return find_own_helper("causalcheck-supervisor", CAUSALCHECK_SUPERVISOR_BUILT);
 }
 
 int milliseconds_until(Clock::time_point when) {
@@ -64,7 +53,8 @@ Result<std::unique_ptr<Supervisor>> Supervisor::start(const std::vector<std::str
     return failed(
         fmt::format("the program causalcheck-supervisor is missing. Copy it, too, into {}; "
                     "where causalcheck is installed, it is {}",
-                    own_program().parent_path().string(), CAUSALCHECK_SUPERVISOR_FROM_PREFIX));
+                    own_program().parent_path().string(),
+                    CAUSALCHECK_HELPERS_FROM_PREFIX "/causalcheck-supervisor"));
   }
   std::array<int, 2> sockets = {-1, -1};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sockets.data()) != 0) {
