@@ -17,6 +17,7 @@ using PlannedAction = RunPlanner::Step::Action;
 
 // Looking costs as much as a fast run, so after so many runs the intervals grow.
 constexpr std::uint64_t kRunsBetweenLooks = 16;
+constexpr int kKindsAtScale = 3;
 constexpr Time kTimeOfAnySeed = std::chrono::seconds(2);
 
 }  // namespace
@@ -145,7 +146,7 @@ std::optional<Time> RunPlanner::time_of_seed(const Step& step) {
   const Time work = clock_.work() - time_in_trials();
   Time time = *options_.time - work;
   if (step.kind && is_at_scale(*step.kind) && options_.max_time)
-    time = *options_.max_time - clock_.elapsed();
+    time = (*options_.max_time - clock_.elapsed()) / kKindsAtScale;
   if (step.kind == KindOfRun::kLife || step.kind == KindOfRun::kErrorSweep) {
     const Time soon = std::min(2 * (work + kTimeOfAnySeed), *options_.time);
     const std::lock_guard lock(mutex_);
