@@ -206,7 +206,7 @@ void Endpoint::open_gate(const Json& line) {
   if (!has_sent || owner == clients_.end()) return;
   Client& client = owner->second;
   if (client.calls.contains(cause.request)) client.cause = cause;
-  client.has_met_fault = has_fault;
+  client.has_met_fault = client.has_met_fault || has_fault;
   client.silent_since = now_;
   run(client);
 }

@@ -43,7 +43,7 @@ class Endpoint {
     std::set<std::uint64_t> sessions{};      // that its process has opened
     std::map<std::uint64_t, Cause> calls{};  // the open requests of the harness, by id
     Cause cause{};                           // of what it was last sent
-    bool has_met_fault = false;              // in that
+    bool has_met_fault = false;              // since its last call began
     Time silent_since{};
     bool is_hung = false;
     Time

@@ -45,9 +45,10 @@ auto* next_of(const char* name) {
 }
 #define REAL(function) causalcheck::s3::next_of<&::function>(#function)
 
+std::atomic<ClockPage*> mapped{nullptr};
+
 /// Null outside a client.
 ClockPage* page() {
-  static std::atomic<ClockPage*> mapped{nullptr};
   if (mapped != nullptr) return mapped;
   const char* const path = std::getenv(kClockPageVariable);
   const int file = path == nullptr ? -1 : ::open(path, O_RDWR | O_CLOEXEC);
@@ -74,7 +75,8 @@ bool is_virtual(clockid_t clock) {
 }
 
 std::atomic<std::int64_t>& counter_of(clockid_t clock) {
-  return is_wall(clock) ? page()->wall : page()->monotonic;
+  ClockPage& clocks = *mapped;
+  return is_wall(clock) ? clocks.wall : clocks.monotonic;
 }
 std::int64_t read_clock(clockid_t clock) { return counter_of(clock) += kTimeOfReading; }
 
