@@ -1,4 +1,7 @@
-"""TensorStore's key-value store OCDBT, over the S3 endpoint. scripts/s3-libraries runs it."""
+"""TensorStore's key-value store OCDBT, over the S3 endpoint. scripts/s3-libraries runs it.
+
+It is for one client: at this endpoint TensorStore 0.1.82 checks its manifest and then writes it without a condition, so two writers race.
+"""
 
 import tensorstore
 
@@ -6,7 +9,7 @@ from causalcheck.api import serve
 
 
 def make(env):
-    bucket = {"driver": "s3", "bucket": env.s3.bucket, "endpoint": env.s3.endpoint, "aws_region": env.s3.region, "use_conditional_write": True}
+    bucket = {"driver": "s3", "bucket": env.s3.bucket, "endpoint": env.s3.endpoint, "aws_region": env.s3.region}
     store = tensorstore.KvStore.open({"driver": "ocdbt", "base": bucket}).result()
 
     def get(key):
