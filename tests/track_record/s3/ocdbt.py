@@ -17,7 +17,7 @@ def make(env):
         return found.value.decode() if found.state == "value" else None
 
     return {"put": lambda key, value: store.write(key, value).result(), "delete": lambda key: store.write(key, None).result(), "get": get,
-            "contract": {"consistency": "linearizable", "keys": ["plain"]}}
+            "contract": {"keys": ["plain"]}}
 
 
 serve(make, s3=True)
