@@ -1,6 +1,6 @@
 """TensorStore's key-value store OCDBT, over the S3 endpoint. scripts/s3-libraries runs it.
 
-It is for one client: at this endpoint TensorStore 0.1.82 checks its manifest and then writes it without a condition, so two writers race.
+It breaks: at this endpoint TensorStore 0.1.82 checks its manifest and then writes it without a condition, so two writers race.
 """
 
 import tensorstore
@@ -17,7 +17,7 @@ def make(env):
         return found.value.decode() if found.state == "value" else None
 
     return {"put": lambda key, value: store.write(key, value).result(), "delete": lambda key: store.write(key, None).result(), "get": get,
-            "contract": {"keys": ["plain"]}}
+            "contract": {"consistency": "linearizable", "keys": ["plain"]}}
 
 
 serve(make, s3=True)
