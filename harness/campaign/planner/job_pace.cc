@@ -36,6 +36,7 @@ void JobPace::end_trial() {
 
 bool JobPace::are_trials_late() const {
   constexpr Time kTimeOfAnyTrials = std::chrono::seconds(3);
+  if (options_.stopped()) return true;
   return options_.time &&
          in_trials().real >
              std::max(options_.max_time.value_or(*options_.time) / 2, kTimeOfAnyTrials);
