@@ -10,6 +10,7 @@
 #include <map>
 #include <mutex>
 #include <thread>
+#include <tuple>
 #include <utility>
 
 #include "harness/campaign/artifacts.h"
@@ -547,28 +548,10 @@ void Campaign::fail(std::uint64_t index, std::uint64_t seed, RunFailure failure)
 CampaignResult Campaign::collect() {
   CampaignResult result;
   result.known = options_.known;
-  std::map<std::string, FoundViolation> found;
-  for (const auto& job : jobs_) {
-    for (std::size_t i = 0; i < result.known.size(); ++i) {
-      result.known[i].merge(job->known[i]);
-    }
-    result.summary.merge(job->summary);
-    for (const auto& [kind, time] : job->time_by_kind) result.time_by_kind[kind] += time;
-    for (const auto& [kind, violation] : job->found) {
-      FoundViolation& into = found[kind];
-      const std::uint64_t runs = into.runs + violation.runs;
-      const std::string to_accept = into.to_accept + violation.to_accept;
-      if (into.runs == 0 || violation.seed < into.seed) into = violation;
-      add_lines_to_accept(to_accept, into.to_accept);
-      into.runs = runs;
-    }
-    for (std::size_t i = 0; i < kGuaranteeCount; ++i) result.examples[i].merge(job->examples[i]);
-    for (const std::string& problem : job->problems) result.problems.push_back(problem);
-  }
+  for (const auto& job : jobs_) job->add_to(result);
   if (!jobs_.empty()) result.declared = jobs_.front()->declared;
-  for (auto& [kind, violation] : found) result.found.push_back(std::move(violation));
-  std::sort(result.found.begin(), result.found.end(),
-            [](const FoundViolation& a, const FoundViolation& b) { return a.seed < b.seed; });
+  std::ranges::sort(result.found, {},
+                    [](const FoundViolation& one) { return std::tie(one.seed, one.fingerprint); });
   for (const auto& job : jobs_) {
     if (!job->error) continue;
     // Runs of the whole API avoid known causes, so there an error has a cause of its own.

@@ -1,5 +1,8 @@
 #include "harness/campaign/campaign_job.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "checker/explain.h"
 #include "harness/campaign/known/known_failures.h"
 #include "harness/campaign/subject.h"
@@ -31,6 +34,28 @@ FoundViolation* CampaignJob::add_violation(const CampaignOptions& options, Worke
   if (!first.cause.empty() || broken->needed_faults) first.kind = kind_fingerprint(*broken);
   first.sentence = worker.describe(*broken).sentence;
   return &first;
+}
+
+void CampaignJob::add_to(CampaignResult& result) const {
+  for (std::size_t i = 0; i < result.known.size(); ++i) result.known[i].merge(known[i]);
+  result.summary.merge(summary);
+  for (const auto& [kind, time] : time_by_kind) result.time_by_kind[kind] += time;
+  for (const auto& [name, violation] : found) add_finding(violation, true, result.found);
+  for (std::size_t i = 0; i < kGuaranteeCount; ++i) result.examples[i].merge(examples[i]);
+  result.problems.insert(result.problems.end(), problems.begin(), problems.end());
+}
+
+void add_finding(const FoundViolation& found, bool counts, std::vector<FoundViolation>& all) {
+  const auto order = [](const FoundViolation& one) {
+    return std::pair(one.shrunk_explanation.empty(), one.seed);
+  };
+  const auto same = std::ranges::find(all, found.fingerprint, &FoundViolation::fingerprint);
+  if (same == all.end()) return all.push_back(found);
+  const std::uint64_t runs = same->runs + (counts ? found.runs : 0);
+  const std::string to_accept = same->to_accept + found.to_accept;
+  if (order(found) < order(*same)) *same = found;
+  add_lines_to_accept(to_accept, same->to_accept);
+  same->runs = runs;
 }
 
 }  // namespace causalcheck

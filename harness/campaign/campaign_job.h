@@ -37,6 +37,9 @@ struct CampaignJob {
   [[nodiscard]] FoundViolation* add_violation(const CampaignOptions& options, Worker& worker,
                                               const Report& report);
 
+  /// Adds its runs and findings, but not its `error`. `result` has the campaign's known failures.
+  void add_to(CampaignResult& result) const;
+
   /// As if it had made all the runs of `earlier`.
   void go_on_from(const CampaignResult& earlier) {
     summary = earlier.summary;
@@ -57,5 +60,9 @@ struct CampaignJob {
     for (const FaultTally& fault : earlier.summary.faults) faults += fault.fired;
   }
 };
+
+/// Of each fingerprint `all` keeps the lowest seed, but one that was shrunk goes before one that
+/// was not. With `counts`, the runs of `found` are added to those of its fingerprint.
+void add_finding(const FoundViolation& found, bool counts, std::vector<FoundViolation>& all);
 
 }  // namespace causalcheck

@@ -9,6 +9,7 @@
 #include <tuple>
 
 #include "checker/visible.h"
+#include "harness/campaign/campaign_job.h"
 #include "harness/campaign/shards/subject_version.h"
 #include "harness/support/text/words.h"
 
@@ -32,25 +33,8 @@ void keep_breaks(CampaignSummary& summary, const CampaignSummary& other) {
   }
 }
 
-/// Of each kind the lowest seed stays; one that was shrunk goes before one that was not.
 void add_findings(CampaignResult& all, const CampaignResult& shard, bool counts) {
-  const auto order = [](const FoundViolation& found) {
-    return std::pair(found.shrunk_explanation.empty(), found.seed);
-  };
-  for (const FoundViolation& found : shard.found) {
-    const auto same = std::find_if(all.found.begin(), all.found.end(), [&](const auto& other) {
-      return other.fingerprint == found.fingerprint;
-    });
-    if (same == all.found.end()) {
-      all.found.push_back(found);
-      continue;
-    }
-    const std::uint64_t runs = same->runs + (counts ? found.runs : 0);
-    const std::string to_accept = same->to_accept + found.to_accept;
-    if (order(found) < order(*same)) *same = found;
-    add_lines_to_accept(to_accept, same->to_accept);
-    same->runs = runs;
-  }
+  for (const FoundViolation& found : shard.found) add_finding(found, counts, all.found);
   for (std::size_t i = 0; i < kGuaranteeCount; ++i) all.examples[i].merge(shard.examples[i]);
 }
 
