@@ -115,7 +115,7 @@ std::vector<SimulatedStep> BackendWorker::confirm(FoundViolation& found) {
   if (fresh->replays.tries == 0) return steps;  // the campaign was interrupted
   found.folder_replays = fresh->replays;
   if (runner().simulation()->traits().has_real_processes)
-    return fresh->replays.fails > 0 ? std::move(fresh->steps) : steps;
+    return fresh->replays.fails > 0 ? fresh->steps : steps;
   const std::optional<std::string> step = first_other_step(steps, fresh->steps);
   if (!step) return std::move(fresh->steps);
   problems_.push_back(fmt::format("in a new process the failing run {} differs in {}\n{}",
