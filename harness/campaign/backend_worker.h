@@ -204,7 +204,8 @@ class BackendWorker final : public Worker {
   }
   void count_between_runs(CampaignSummary& summary) override {
     if (folder_planner_) folder_planner_->add_news(summary.faults, summary.coverage);
-    if (holds_later_) ++summary.aimed_runs[Target{KindOfRun::kSmallProgram}.name()];
+    if (holds_later_ && options_.plan.kind.empty())
+      ++summary.aimed_runs[Target{KindOfRun::kSmallProgram}.name()];
   }
   std::optional<std::string> repeat(RunResult& second) override {
     return difference(runs_ == nullptr ? plan_ : runner().explicit_plan(plan_), second);
@@ -240,6 +241,7 @@ class BackendWorker final : public Worker {
   }
   /// False if the seed is left out.
   bool draw(std::uint64_t seed);
+  bool draw(const PlanOptions& options, std::uint64_t seed);
   void choose_kind();
   bool fit_to_time();
   void note_failure(const Plan& drawn, const Report& report);

@@ -13,12 +13,15 @@
 namespace causalcheck {
 
 bool BackendWorker::draw(std::uint64_t seed) {
-  std::optional<PlanOptions> fewer_faults;
-  if (causes_ != nullptr && planner_ && !target_of(seed))
-    fewer_faults = causes_->repeated().with_fewer_faults(options_.plan, seed);
-  const PlanOptions& options = fewer_faults ? *fewer_faults : options_.plan;
+  if (causes_ == nullptr || !planner_ || target_of(seed)) return draw(options_.plan, seed);
+  RepeatedFailures& repeated = causes_->repeated();
+  return draw(repeated.with_fewer_faults(options_.plan, seed), seed) &&
+         (!seen_in_survey_.empty() || !repeated.has_keys_to_leave_out(plan_));
+}
+
+bool BackendWorker::draw(const PlanOptions& options, std::uint64_t seed) {
   plan_ = draw_run(options, seed);
-  takes_points_ = false;
+  takes_points_ = is_shortened_ = false;
   choose_kind();
   kind_ = plan_.kind;
   if (!refusal_.empty()) return true;

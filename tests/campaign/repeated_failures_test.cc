@@ -18,15 +18,15 @@ using testing::ElementsAre;
 using testing::IsEmpty;
 using testing::Key;
 
-/// Makes 600 runs of `store`, and returns how many of the last 400 have failed.
+/// Makes the runs of 600 seeds of `store`, and returns how many of the last 400 have failed.
 int failures_of(TypicalStore store, RepeatedFailures& repeated,
                 const std::function<bool(const Plan&)>& fails) {
   const PlanOptions options = store.options;
   int failures = 0;
   for (std::uint64_t seed = 1; seed <= 600; ++seed) {
     store.options = repeated.with_fewer_faults(options, seed);
-    Plan plan = store.plan(seed);
-    repeated.use_plainer_keys(plan);
+    const Plan plan = store.plan(seed);
+    if (repeated.has_keys_to_leave_out(plan)) continue;
     repeated.note(plan, fails(plan) ? "1a2b3c4d" : "");
     if (seed > 200 && fails(plan)) ++failures;
   }
@@ -63,6 +63,19 @@ TEST(RepeatedFailures, FindAFamilyOfKeys) {
   EXPECT_THAT(failures_of(store, repeated, has_family),
               testing::AllOf(testing::Gt(0), testing::Lt(usual / 2)));
   EXPECT_THAT(repeated.drawn_less(), ElementsAre(Key("keys of the family " + family.name)));
+}
+
+TEST(RepeatedFailures, KeepTheOnlyFamilyThatAStoreTakes) {
+  TypicalStore store = typical_store(R"("connects": false)", {});
+  store.options.kind = "map";
+  RepeatedFailures repeated;
+  Plan plan = store.plan(1);
+  plan.script.front().invocation = {
+      ApiVerb::kGet, {}, Datum::of_list({key_families().at(1).keys.back()})};
+  for (plan.seed = 1; plan.seed <= 20; ++plan.seed) {
+    EXPECT_FALSE(repeated.has_keys_to_leave_out(plan));
+    repeated.note(plan, "1a2b3c4d");
+  }
 }
 
 TEST(RepeatedFailures, LeaveNothingOutForARareFailure) {

@@ -56,7 +56,7 @@ class MinimumOfWork(ProgramTest):
         self.write("folder.py", FOLDER)
         said = self.sh(f"PYTHONPATH={SOURCE}/libraries/python causalcheck fuzz 'exec:python3 folder.py' --jobs 1 --seed 1 "
                        "--faults power-loss --time 1ms --max-time 10m --verbose")
-        self.assertRegex(said, "folders opened +30 after power-loss")
+        self.assertRegex(said, r"folders opened +([3-9]\d|[\d,]{3,}) after power-loss")
 
     def test_a_shared_store_passes_a_strict_test(self):
         self.assertRegex(self.fuzz("shared", "--runs 30"), "not tested +size")

@@ -17,14 +17,14 @@ class Described(ProgramTest):
         self.assertIn("merge", commands)
         self.assertEqual(self.completed("''"), commands)
         for command in commands:
-            flags = set(re.findall(r"(?m)^  (?:-\w,)?(--[a-z-]+)", self.sh(f"causalcheck {command} --help")))
+            flags = set(re.findall(r"(?m)^  (?:-\w,)?(--[a-z0-9-]+)", self.sh(f"causalcheck {command} --help")))
             self.assertLessEqual(flags, set(self.completed(f"{command} --")))
             for flag in flags:
                 self.assertIn(flag.replace("-", "\\-"), self.read(f"causalcheck-{command}.1"))
 
     def test_fuzz_lists_its_flags_in_groups(self) -> None:
         blocks = re.findall(r"(?m)^(\w[\w ]*):\n((?:  .*\n)+)", self.sh("causalcheck fuzz --help"))
-        groups = {heading: re.findall(r"(?m)^  (?:-\w,)?(--[a-z-]+)", rows) for heading, rows in blocks}
+        groups = {heading: re.findall(r"(?m)^  (?:-\w,)?(--[a-z0-9-]+)", rows) for heading, rows in blocks}
         self.assertEqual(groups["Options"], ["--help"])
         for heading, flag in (("Budget", "--time"), ("Workload and faults", "--faults"), ("Checks", "--claim"),
                               ("Failures", "--corpus"), ("Output", "--json"), ("Scheduling and model checking", "--calls")):

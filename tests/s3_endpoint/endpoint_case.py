@@ -15,7 +15,7 @@ PROBE = f"python3 {SOURCE}/tests/s3_endpoint/probe.py"
 class EndpointCase(SimulationCase):
     def plain_endpoint(self) -> str:
         """The URL of a new S3 without faults, which ends with the test."""
-        build = pathlib.Path(str(shutil.which("causalcheck"))).parent
+        build = pathlib.Path(str(shutil.which("causalcheck"))).resolve().parents[2]  # it is in harness/cli
         command = [str(build / "adapters/hosts/s3_endpoint/causalcheck-s3"), "--serve"]
         server = self.enterContext(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
         assert server.stdin and server.stdout

@@ -216,7 +216,6 @@ std::optional<std::string> KnownCauses::learn(Plan failing, const CallScript& dr
 }
 
 void KnownCauses::avoid(Plan& plan) {
-  repeated_.use_plainer_keys(plan);
   const std::lock_guard lock(mutex_);
   std::uint64_t bits = plan.seed;
   if (causes_.empty()) return;

@@ -47,8 +47,7 @@ class KnownCauses {
   /// `drawn` is the script from which `failing` was reduced.
   std::optional<std::string> learn(Plan failing, const CallScript& drawn,
                                    const std::function<bool(const Plan&)>& fails);
-  /// Takes one feature of each avoided cause out of `plan`, if that has them all. It may also
-  /// lose the keys that `repeated` suspects.
+  /// Takes one feature of each avoided cause out of `plan`, if that has them all.
   void avoid(Plan& plan);
 
   [[nodiscard]] RepeatedFailures& repeated() { return repeated_; }

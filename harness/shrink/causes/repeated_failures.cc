@@ -23,26 +23,28 @@ constexpr std::uint32_t kRunsPerRunWithSuspects = 4;
 
 std::string suspect_of_fault(const std::string& kind) { return "the fault " + kind; }
 
-/// Empty for a plain key, and for one that a run has made up.
-std::string suspect_of_key(const Datum& key) {
-  if (is_plain(key)) return {};
-  const auto has_it = [&](const KeyFamily& one) { return std::ranges::count(one.keys, key) > 0; };
-  const auto family = std::ranges::find_if(key_families(), has_it);
-  return family == key_families().end() ? "" : "keys of the family " + family->name;
-}
-
-std::set<std::string> suspects_in(const Plan& plan) {
-  std::set<std::string> suspects;
-  for (const std::string& kind :
-       names_of(faults_of(plan.faults) | faults_in(plan.script) | kinds_of_long_faults(plan)))
-    suspects.insert(suspect_of_fault(kind));
+/// Plain keys, and those that a run has made up, are of no family.
+std::set<std::string> families_in(const CallScript& script) {
   std::set<Datum> keys;
-  for (const ScriptEntry& entry : plan.script) {
+  for (const ScriptEntry& entry : script) {
     if (entry.is(Verb::kInvoke))
       visit_keys(entry.invocation, [&](const Datum& key) { keys.insert(key); });
   }
-  for (const Datum& key : keys) suspects.insert(suspect_of_key(key));
-  suspects.erase("");
+  std::set<std::string> families;
+  for (const Datum& key : keys) {
+    if (is_plain(key)) continue;
+    const auto has_it = [&](const KeyFamily& one) { return std::ranges::count(one.keys, key) > 0; };
+    const auto family = std::ranges::find_if(key_families(), has_it);
+    if (family != key_families().end()) families.insert("keys of the family " + family->name);
+  }
+  return families;
+}
+
+std::set<std::string> suspects_in(const Plan& plan) {
+  std::set<std::string> suspects = families_in(plan.script);
+  for (const std::string& kind :
+       names_of(faults_of(plan.faults) | faults_in(plan.script) | kinds_of_long_faults(plan)))
+    suspects.insert(suspect_of_fault(kind));
   return suspects;
 }
 
@@ -61,6 +63,8 @@ void RepeatedFailures::note(const Plan& plan, const std::string& fingerprint) {
   for (auto& [name, failure] : failures_) {
     const auto is_present = [&](const std::string& one) { return present.contains(one); };
     if (std::ranges::any_of(failure.suspects, is_present)) ++failure.runs_with_suspects;
+    std::ranges::remove_copy_if(failure.suspects, std::inserter(avoidable_, avoidable_.end()),
+                                is_present);
   }
 }
 
@@ -89,20 +93,16 @@ PlanOptions RepeatedFailures::with_fewer_faults(PlanOptions options, std::uint64
   return options;
 }
 
-void RepeatedFailures::use_plainer_keys(Plan& plan) {
+bool RepeatedFailures::has_keys_to_leave_out(const Plan& plan) {
   const std::lock_guard lock(mutex_);
-  for (const std::string& suspect : left_out_by(plan.seed)) {
-    std::map<Datum, std::size_t> numbers;
-    const auto plainer = [&](const Datum& key) {
-      if (repeated_failures::suspect_of_key(key) != suspect) return key;
-      const std::size_t number = numbers.try_emplace(key, numbers.size()).first->second;
-      return plain_value(type_of(key), kScriptEntriesMax + number);
-    };
-    for (ScriptEntry& entry : plan.script) {
-      if (entry.is(Verb::kInvoke)) entry.invocation = with_keys(entry.invocation, plainer);
-    }
-    if (!numbers.empty()) ++runs_without_[suspect];
+  const std::set<std::string> left_out = left_out_by(plan.seed);
+  if (left_out.empty()) return false;
+  for (const std::string& family : repeated_failures::families_in(plan.script)) {
+    if (!left_out.contains(family) || !avoidable_.contains(family)) continue;
+    ++runs_without_[family];
+    return true;
   }
+  return false;
 }
 
 std::map<std::string, std::uint64_t> RepeatedFailures::drawn_less() const {

@@ -23,8 +23,9 @@ class RepeatedFailures {
 
   /// `options` without the faults that the run of `seed` is to leave out.
   [[nodiscard]] PlanOptions with_fewer_faults(PlanOptions options, std::uint64_t seed);
-  /// Replaces the keys that `plan` is to leave out by plain ones.
-  void use_plainer_keys(Plan& plan);
+  /// Whether `plan` should not run, because it has keys that its seed is to leave out. Other keys
+  /// in their place might be none that the store takes.
+  [[nodiscard]] bool has_keys_to_leave_out(const Plan& plan);
 
   /// The suspects that runs have left out, each with the number of those: "the fault crash".
   [[nodiscard]] std::map<std::string, std::uint64_t> drawn_less() const;
@@ -40,6 +41,7 @@ class RepeatedFailures {
 
   mutable std::mutex mutex_{};
   std::map<std::string, Failure> failures_{};
+  std::set<std::string> avoidable_{};  // the suspects that some run has not had
   std::map<std::string, std::uint64_t> runs_without_{};
 };
 

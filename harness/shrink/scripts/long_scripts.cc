@@ -233,9 +233,15 @@ void drop_rare_calls(const CallScript& best, const TryScript& attempt) {
   constexpr std::size_t kRareCallsMax = 8;
   std::map<ApiVerb, std::size_t> counts;
   for (const ScriptEntry& entry : best) ++counts[entry.invocation.verb];
+  const auto is_rare = [&](std::size_t at) {
+    return counts[best[at].invocation.verb] <= kRareCallsMax;
+  };
   for (std::size_t place = best.size(); place-- > 0;) {
-    if (counts[best[place].invocation.verb] <= kRareCallsMax && !best[place].is_involved)
-      attempt(without(best, place, 1));
+    if (!is_rare(place)) continue;
+    std::size_t first = place;
+    while (first > 0 && !is_rare(first - 1)) --first;
+    if (!best[place].is_involved) attempt(without(best, place, 1));
+    if (first < place && attempt(without(best, first, place - first))) place = first;
   }
 }
 

@@ -276,8 +276,10 @@ KindDeck::KindDeck(const PlanOptions& options, const StoreTraits& store) {
   with_long_fault_ = kind_table::cards_for(setting);
   setting.has_long_fault = options.long_faults.one_in == 1 && !options.long_faults.kinds.empty();
   cards_ = kind_table::cards_for(setting);
+  // Calls of nodes overlap only where they wait for messages.
   can_race_ = store.table != nullptr && store.table->offer.overlaps &&
-              !is_synchronous(store.table->offer) && options.clients > 1;
+              !store.table->offer.network && !is_synchronous(store.table->offer) &&
+              options.clients > 1;
 
   const std::optional<KindOfRun> asked = parse_kind_of_run(options.kind);
   if (!asked) return;

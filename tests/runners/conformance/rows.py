@@ -79,6 +79,7 @@ OPTIONS = [
     Row("no-shrinking", "breaks", LOST, {"shrink_time": "0ms"}, omits=("shrunk from", "after shrinking")),
     Row("every-interleaving", "holds", options={"every_interleaving": True, "seed": None, "runs": None, "clients": 2, "time": "600000ms",
                                                 "flags": None}, modes=SIMULATION, says=("interleaving",)),
+    Row("s3-is-not-used", "fails", options={"s3": True}, modes=MEMORY, says=("no request to the S3 endpoint",)),
     # This store cannot show what these do, only that they exist and do no harm.
     Row("harmless", "holds", options={"jobs": 2, "lag_ms": 5, "detects_corruption": True}, modes=FOLDER),
 ]

@@ -170,6 +170,7 @@ causalcheck::StoreOptions options_in(const Datum& given) {
     if (is("folder")) options.folder = value.is_true();
     if (is("simulate")) options.simulate = value.is_true();
     if (is("clock")) options.clock = value.is_true();
+    if (is("s3")) options.s3 = value.is_true();
     if (is("strict")) options.strict = value.is_true();
     if (is("detects_corruption")) options.detects_corruption = value.is_true();
     if (is("every_interleaving") && value.is_true()) options.every_interleaving.emplace();

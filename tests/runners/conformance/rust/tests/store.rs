@@ -155,6 +155,7 @@ fn with_option(test: Test, name: &str, value: &Value) -> Test {
         "disposable" => test.disposable(),
         "folder" => test.folder(),
         "clock" => test.clock(),
+        "s3" => test.s3(),
         "strict" => test.strict(),
         "detects_corruption" => test.detects_corruption(),
         "runs" => test.runs(value.int() as u64),
