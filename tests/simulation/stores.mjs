@@ -38,7 +38,7 @@ function s3Log() {
     for (let tries = 1; ; ++tries) {
       try {
         const response = await s3.fetch(`${s3.endpoint}/bucket${path}`, {...init, signal: AbortSignal.timeout(500)});
-        if (response.status >= 500 || response.status === 409) throw new Error(`status ${response.status}`);
+        if (response.status === 503 || response.status === 409) throw new Error(`status ${response.status}`);
         return {status: response.status, text: await response.text()};
       } catch (error) {
         if (tries === 6) throw error;

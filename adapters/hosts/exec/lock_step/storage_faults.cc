@@ -95,7 +95,8 @@ StorageFate StorageFaults::fate_by(const DrawnFault& fault, const GateReport& ga
       return {.fault = fault.kind, .first_hold = hold, .told = "request lost: no effect"};
     case FaultKind::kDropAnswer:
       // Many clients repeat a conditional write after a 500, and not after a broken connection.
-      if (answers_500_ && gate.is_s3 && (fault.parameter & 8U) != 0) {
+      if (answers_500_ && gate.is_s3 && gate.kind == GateReport::Kind::kWrite &&
+          (fault.parameter & 8U) != 0) {
         return {.fault = fault.kind,
                 .second_hold = hold,
                 .told = "500 after the effect",
