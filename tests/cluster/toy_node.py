@@ -110,7 +110,7 @@ class Handler(socketserver.StreamRequestHandler):
             if value and bug == "trusts-clock":
                 value = value if time.time() >= written_at.get(key, 0) else []
                 written_at[key] = max(time.time(), written_at.get(key, 0))
-            if value and (bug != "fills-up" or next(writes) < 2000):
+            if value and (bug != "fills-up" or next(writes) < 1000):
                 append(key, value[0])
                 values[key] = value[0]
             self.wfile.write(json.dumps(values if key == "all" else values.get(key)).encode() + b"\n")

@@ -15,7 +15,8 @@ namespace causalcheck {
 /// `best` is the script that `attempt` replaces, with its calls marked.
 void shrink_long_script(const CallScript& best, const TryScript& attempt);
 
-/// Tries to drop each call of the verbs that have only a few, which a sample would miss.
+/// Tries to drop each call of the verbs that have only a few, which a sample would miss, and the
+/// row of other calls before it.
 void drop_rare_calls(const CallScript& best, const TryScript& attempt);
 
 /// Whether a pass has gained enough. A long script has to lose a fiftieth, and any other only has
