@@ -214,7 +214,8 @@ class Counterexamples(ProgramTest):
         for bug in ("has", "getMany", "scan", "iterate", "snapshot", "reopen", "namespace", "option", "race"):
             with self.subTest(bug):
                 self.write("bug", bug)
-                self.expect_regression_test(self.result("fuzz 'exec:node map.js' --seed 1 --runs 3000", 1)["violations"][0],
+                seed = 11 if bug == "scan" else 1  # the failure of seed 1 keeps an increment, and so needs the model
+                self.expect_regression_test(self.result(f"fuzz 'exec:node map.js' --seed {seed} --runs 3000", 1)["violations"][0],
                                             is_direct=bug not in ("iterate", "race"))
 
     def test_a_test_has_the_helper_that_the_adapter_uses(self) -> None:

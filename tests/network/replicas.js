@@ -75,20 +75,25 @@ const STORES = {
     const rows = node.kept.rows ??= new Map();
     const row = (key) => rows.get(key) ?? {stamp: 0, base: null, counts: [[0, 0], [0, 0], [0, 0]]};
     const get = (key) => row(key).counts.reduce((sum, [times, part]) => (times > 0 ? sum + part : sum), row(key).base);
-    const put = (key, base) => void rows.set(key, {...row(), stamp: Math.floor(row(key).stamp) + 1 + node.id / 4, base});
+    const nextStamp = () => Math.floor(Math.max(0, ...[...rows.values()].map(({stamp}) => stamp))) + 1 + node.id / 4;
+    const put = (key, base, stamp = nextStamp()) => void rows.set(key, {...row(), stamp, base});
     node.every(200, () => node.peers.forEach((peer) => node.send(peer, bug === 'never-gossips' ? [] : [...rows])));
     node.onMessage((from, theirs) => theirs.forEach(([key, other]) => {
       const own = row(key), counts = own.counts.map((count, i) => (other.counts[i][0] > count[0] ? other.counts[i] : count));
       if (other.stamp >= own.stamp) rows.set(key, other.stamp > own.stamp ? other : {...own, counts});
     }));
     return {
-      put, get,
+      put: (key, base) => put(key, base),
+      get,
       increment(key, amount) {
         const [times, part] = rows.set(key, row(key)).get(key).counts[node.id];
         row(key).counts[node.id] = [times + 1, part + amount];
         return get(key);
       },
-      transact: (steps) => steps.map(({op, key, value}) => (op === 'get' ? get(key) : put(key, value))),
+      transact(steps) {
+        const stamp = nextStamp();  // with one for each key, two transactions could each win a part
+        return steps.map(({op, key, value}) => (op === 'get' ? get(key) : put(key, value, stamp)));
+      },
       contract: {consistency: 'eventual', values: 'number', steps: ['get', 'put']},
     };
   },

@@ -156,9 +156,10 @@ void expect_members(const std::string& release, const std::string& subcommand,
 /// Expects docs/spec/json.md to name each of `members`, but where names are ids: of guarantees, of
 /// kinds.
 void expect_documented(const std::set<std::string>& members) {
-  static const std::set<std::string> kOfIds{"guarantees", "faults",  "latency",         "reported",
-                                            "strategies", "calls",   "missing_methods", "targets",
-                                            "methods",    "options", "not_tested"};
+  static const std::set<std::string> kOfIds{
+      "guarantees", "faults",          "latency",         "reported",  "strategies",
+      "calls",      "missing_methods", "targets",         "methods",   "options",
+      "not_tested", "kinds",           "seconds_by_kind", "drawn_less"};
   std::ifstream file(CAUSALCHECK_SOURCE_DIR "/docs/spec/json.md");
   std::set<std::string> documented;  // the words in its code spans
   bool in_code = false;

@@ -80,6 +80,11 @@ std::optional<Target> wanted_target(const PlanOptions& options, const CampaignSu
     if (!is_left_to_long_faults(options, unmet.nth(i)))
       found.push_back({{kEachFault, unmet.nth(i)}, 2 * kPromptAttempts});
   }
+  // Only luck makes a point true, and a strict test must not fail for want of it.
+  if (phase == BudgetPhase::kAfterSeeds && summary.coverage.is_strict &&
+      awaits_point(summary.coverage))
+    found.push_back(
+        {{kMap}, options.long_faults.in_sequence ? kPromptAttempts : kAttemptsAtRequired});
   if (can_race && summary.overlaps_inside == 0) found.push_back({{kRace}, 1});
   const auto attempts = [&](const WantedTarget& one) { return attempts_at(one.target, summary); };
   std::erase_if(found, [&](const WantedTarget& one) { return attempts(one) >= one.attempts_max; });

@@ -34,6 +34,7 @@ constexpr auto kRows = std::to_array<Row>({
     {kWatchTour, "watches", 4},
     {kOperationTour, "operations", 5},
     {kEachFault, "faults", 6},
+    {kMap, "points", 7},  // one more ordinary run, of any kind
     {kOptionTour, "options", 8},
     {kRace, "races", 9},
     {kChains, "chains", 10},
@@ -109,7 +110,8 @@ std::optional<Target> target_of(std::uint64_t seed) {
 }
 
 Plan draw_run(const PlanOptions& options, std::uint64_t seed) {
-  if (const std::optional<Target> target = target_of(seed)) {
+  if (const std::optional<Target> target = target_of(seed);
+      target && target->kind != KindOfRun::kMap) {
     return target_seeds::draw_targeted(
         options, seed, *target,
         (seed - target_seeds::kFirstSeed) / target_seeds::kBases % target_seeds::kTurns);
