@@ -190,7 +190,8 @@ std::string why_never_worked(const CampaignSummary& summary) {
     return fmt::format("{} never succeeded in {}; the first error: {}", visible(method),
                        counted(errors.calls, "call"), errors.first);
   }
-  if (summary[Guarantee::kModel].runs_judged == 0) return {};
+  // One run may overwrite or delete each value before it reads the key.
+  if (summary[Guarantee::kModel].runs_judged == 0 || coverage.is_one_seed) return {};
   for (const auto& [method, decided] : coverage.decided) {
     const std::uint64_t writes = count_of_method(coverage.api_calls, method);
     if (verb_of_method(method) != ApiVerb::kPut || decided > 0 || writes < kWritesToReadOneBack) {
