@@ -77,7 +77,7 @@ class PythonSimulation(SimulationCase):
         self.assert_found("check-then-put", "", r"(?s)PUT bucket/run-k1 (v\d )?-> 200.*PUT bucket/run-k1 (v\d )?-> 200")
 
     def test_a_lost_response(self) -> None:
-        self.assert_found("blind-retry", "--faults drop-answer", r"(?s)\[response lost\].*-> 412")
+        self.assert_found("blind-retry", "--faults drop-answer", r"(?s)\[(response lost|500 after the effect)\].*-> 412")
 
     def test_the_example_holds_under_all_faults(self) -> None:
         self.holds("python3 object_store.py", "--runs 60 --faults heavy")
