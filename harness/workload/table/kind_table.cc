@@ -219,7 +219,8 @@ std::vector<KindDeck::Card> cards_for(const Setting& setting) {
     if (is_short_script(row.kind)) of_scripts += share.share;
   }
   for (KindDeck::Card& card : cards) {
-    if (is_short_script(card.kind)) card.share = card.share * kShortScripts / of_scripts;
+    if (is_short_script(card.kind))
+      card.share = card.share * kShortScripts / std::max(of_scripts, 1U);
   }
   // Such a run only opens and closes a table that has no verb to call.
   if (cards.empty()) cards.push_back({kOperations, kShortScripts, kUsualCost});
