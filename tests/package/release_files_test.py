@@ -42,6 +42,8 @@ class ReleaseFiles(ReleaseTest):
     def test_the_debian_packages(self) -> None:
         self.sh("apt-get install --simulate ./*.deb; for deb in *.deb; do dpkg-deb -x $deb root; done")
         usr = self.folder / "root/usr"
+        self.assertNotRegex(self.sh("dpkg-deb --field causalcheck-dev_*.deb Depends"), "rocksdb|libpq|curl")
+        self.assertIn("librocksdb-dev", self.sh("dpkg-deb --field causalcheck-dev_*.deb Recommends"))
         self.env["PATH"] = f"{usr}/bin:{self.env['PATH']}"
         self.assertIn(": holds", self.sh(install_commands(".deb").split("\n", 1)[1]))
         self.assertIn("--shard I/N", self.sh(f"man -l {usr}/share/man/man1/causalcheck-fuzz.1.gz"))
