@@ -20,12 +20,12 @@ namespace {
 using Methods = std::vector<const Invocation*>;
 
 /// The faults that can strike at a hold, each as often as its weight. Those that leave a write's
-/// outcome unknown are the hardest to handle.
+/// outcome unknown, or apply it twice, are the hardest to handle.
 constexpr std::array<std::pair<FaultKind, std::size_t>, 12> kFaultsAtHold{{
     {FaultKind::kDropAnswer, 7},
     {FaultKind::kReset, 1},
     {FaultKind::kLateRequest, 2},
-    {FaultKind::kDuplicate, 1},
+    {FaultKind::kDuplicate, 5},
     {FaultKind::kDropRequest, 1},
     {FaultKind::kRefuse, 1},
     {FaultKind::kTruncate, 1},
