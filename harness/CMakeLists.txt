@@ -410,6 +410,7 @@ causalcheck_add_library(
     support/files/file_name.h
     support/files/files.cc support/files/files.h
     support/files/folders.h
+    support/files/unwatched_reads.h
     support/files/out_folder.h
     support/files/output_capture.cc support/files/output_capture.h
     support/files/own_program.cc support/files/own_program.h
@@ -438,6 +439,8 @@ causalcheck_add_library(
     workload/cascade/latency.cc workload/cascade/latency.h
     workload/cascade/listed_pause.h
     workload/disk/error_sweep.cc workload/disk/error_sweep.h
+    workload/disk/node_sweep.cc workload/disk/node_sweep.h
+    workload/disk/site_ledger.cc workload/disk/site_ledger.h
     workload/disk/folder_planner.cc workload/disk/folder_planner.h
     workload/disk/image_judge.cc workload/disk/image_judge.h
     workload/disk/image_script.cc workload/disk/image_script.h

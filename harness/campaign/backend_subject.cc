@@ -193,7 +193,9 @@ std::unique_ptr<Worker> BackendSubject::worker_on(const CampaignOptions& options
   if (causes_ == nullptr && (goes_on || !options.known_file.empty())) {
     causes_ = std::make_shared<KnownCauses>(goes_on ? kForAWhile : kAlways);
   }
-  return std::make_unique<BackendWorker>(options, guided_, std::move(backend), causes_);
+  // With a number of runs, what a job does must not depend on the speed of the others.
+  if (sites_ == nullptr || options.runs) sites_ = std::make_shared<SiteLedger>();
+  return std::make_unique<BackendWorker>(options, guided_, std::move(backend), causes_, sites_);
 }
 
 void BackendSubject::conclude(CampaignResult& result) {

@@ -25,6 +25,7 @@
 #include "harness/store/parsed_offers.h"
 #include "harness/store/simulated.h"
 #include "harness/workload/disk/folder_planner.h"
+#include "harness/workload/disk/node_sweep.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/survey/api_survey.h"
 #include "harness/workload/table/point_draws.h"
@@ -36,11 +37,13 @@ namespace causalcheck {
 class BackendWorker final : public Worker {
  public:
   BackendWorker(const CampaignOptions& options, const BackendSubject::Guided& guided,
-                std::unique_ptr<Backend> backend, std::shared_ptr<KnownCauses> causes = {})
+                std::unique_ptr<Backend> backend, std::shared_ptr<KnownCauses> causes,
+                std::shared_ptr<SiteLedger> sites)
       : options_(options),
         guided_(guided),
         backend_(std::move(backend)),
         causes_(std::move(causes)),
+        sites_(std::move(sites)),
         offered_(offered_by(*backend_, options)) {
     const FaultPowers powers = powers_of(*backend_);
     if (const OffersApi* const api = powers.api) {
@@ -62,7 +65,7 @@ class BackendWorker final : public Worker {
         powers.simulation == nullptr && has_scripts) {
       using enum FolderPlanner::Budget;
       folder_planner_.emplace(
-          *powers.folder->disk_faults(), deletes_of(powers.declared) != Deletes::kNone,
+          *powers.folder->disk_faults(), *sites_, deletes_of(powers.declared) != Deletes::kNone,
           !options.runs       ? kTime
           : options.runs == 1 ? kOneSeed
                               : kCount,
@@ -82,7 +85,8 @@ class BackendWorker final : public Worker {
   [[nodiscard]] BackendDeclaration declared() const override { return session_->runner.declared(); }
   [[nodiscard]] PlannedWorker planned() override {
     return {planner_ ? TargetSupport::kScripts : TargetSupport::kCascades,
-            deck_ ? &*deck_ : nullptr, planner_ || deck_ || causes_ != nullptr ? &pace_ : nullptr};
+            deck_ ? &*deck_ : nullptr, planner_ || deck_ || causes_ != nullptr ? &pace_ : nullptr,
+            sites_.get()};
   }
   [[nodiscard]] std::string kind() const override { return deck_ ? kind_ : std::string(); }
   [[nodiscard]] bool abandoned() const override {
@@ -126,7 +130,7 @@ class BackendWorker final : public Worker {
   [[nodiscard]] Attempt<std::uint32_t> select(const CorpusEntry& entry) override {
     if (!entry.sync_plan.empty()) return Refusal::because("it is the plan of a sync engine");
     runs_.reset();
-    may_hold_later_ = false;
+    may_hold_later_ = sweeps_nodes_ = false;
     recorded_ = recorded_in(entry);
     if (const auto fitted = fit_saved_options(recorded_, *backend_); !fitted) return fitted.error();
     session_ = std::make_unique<Watched>(
@@ -160,6 +164,8 @@ class BackendWorker final : public Worker {
     while (takes_points && std::exchange(known, buggify_names_.size()) < buggify_names_.size() &&
            !result.failure && result.report.verdict != Verdict::kBreaks && arm_known_points())
       result = run_once();
+    if (sweeps_nodes_ && !result.failure)
+      node_sweep_.note_run(result.sites_of_nodes, result.events, result.coverage);
     if (!guided_ && !recorded_.entry) find_level(result);
     const std::string seen = std::exchange(seen_in_survey_, {});
     if (!seen.empty() && result.report.verdict != Verdict::kBreaks && !result.report.cut_off) {
@@ -180,10 +186,11 @@ class BackendWorker final : public Worker {
     if (causes_ != nullptr && !has_learned_ && is_of_api(plan_.script)) learn_cause(verdict);
     if (folder_planner_ && verdict != Verdict::kBreaks) {
       return folder_planner_->go_on(plan_, runner().bare_history(), [this] {
-        const bool is_owed = options_.max_time && folder_planner_->owes_images();
+        const bool is_owed = options_.max_time && folder_planner_->owes_work();
         return is_owed ? pace_.is_past_cap() : pace_.is_over();
       });
     }
+    if (sweeps_nodes_) return go_on_with_sweep_of_nodes();
     holds_later_ = std::exchange(may_hold_later_, false) && verdict == Verdict::kHolds &&
                    runner().simulation() != nullptr &&
                    hold_later(runner().simulation()->work().gates,
@@ -242,6 +249,9 @@ class BackendWorker final : public Worker {
   /// False if the seed is left out.
   bool draw(std::uint64_t seed);
   bool draw(const PlanOptions& options, std::uint64_t seed);
+  bool draw_script(const PlanOptions& options);
+  bool draw_run_at_sites(const PlanOptions& options);
+  bool go_on_with_sweep_of_nodes();
   void choose_kind();
   bool fit_to_time();
   void note_failure(const Plan& drawn, const Report& report);
@@ -301,10 +311,13 @@ class BackendWorker final : public Worker {
   const BackendSubject::Guided& guided_;
   std::unique_ptr<Backend> backend_;
   const std::shared_ptr<KnownCauses> causes_;  // null unless failures are told apart
-  bool has_learned_ = false;                   // the cause of the last run
-  std::uint64_t calls_before_ = 0;             // of the last run, if it has been reduced
-  std::string thrown_at_{};                    // of its cause
-  mutable std::optional<Coverage> offered_;    // until it is counted
+  const std::shared_ptr<SiteLedger> sites_;
+  NodeSweep node_sweep_{*sites_};
+  bool sweeps_nodes_ = false;                // in the runs of the selected seed
+  bool has_learned_ = false;                 // the cause of the last run
+  std::uint64_t calls_before_ = 0;           // of the last run, if it has been reduced
+  std::string thrown_at_{};                  // of its cause
+  mutable std::optional<Coverage> offered_;  // until it is counted
   mutable std::optional<ApiPlanner> planner_{};
   std::set<std::string> named_{};          // the fingerprints that `name_faults` has made
   std::string seen_in_survey_{};           // what went wrong there; the next run cannot hold

@@ -8,12 +8,14 @@
 
 #include "harness/campaign/backend_worker.h"
 #include "harness/support/text/words.h"
+#include "harness/workload/plan/split_mix.h"
 #include "harness/workload/table/targets.h"
 
 namespace causalcheck {
 
 bool BackendWorker::draw(std::uint64_t seed) {
-  if (causes_ == nullptr || !planner_ || target_of(seed)) return draw(options_.plan, seed);
+  if (causes_ == nullptr || !planner_ || target_of(seed) || sites_->seeds_that_owe().contains(seed))
+    return draw(options_.plan, seed);
   RepeatedFailures& repeated = causes_->repeated();
   return draw(repeated.with_fewer_faults(options_.plan, seed), seed) &&
          (!seen_in_survey_.empty() || !repeated.has_keys_to_leave_out(plan_));
@@ -21,7 +23,7 @@ bool BackendWorker::draw(std::uint64_t seed) {
 
 bool BackendWorker::draw(const PlanOptions& options, std::uint64_t seed) {
   plan_ = draw_run(options, seed);
-  takes_points_ = is_shortened_ = false;
+  takes_points_ = is_shortened_ = sweeps_nodes_ = false;
   choose_kind();
   kind_ = plan_.kind;
   if (!refusal_.empty()) return true;
@@ -31,10 +33,37 @@ bool BackendWorker::draw(const PlanOptions& options, std::uint64_t seed) {
       return false;
     if (folder_planner_->complete(options, plan_)) {
       kind_ = plan_.kind;
-      takes_points_ = !folder_planner_->records() && kind_of(plan_) != KindOfRun::kErrorSweep;
+      takes_points_ = !folder_planner_->records() && kind_of(plan_) != KindOfRun::kSweep;
       return true;
     }
   }
+  if (!planner_) return true;
+  sweeps_nodes_ = kind_of(plan_) == KindOfRun::kSweep && deck_ && deck_->sweeps_nodes();
+  if (!sweeps_nodes_) return draw_script(options);
+  node_sweep_.begin(plan_, options.long_faults, *planner_->traits(options, plan_).table);
+  return draw_run_at_sites(options);
+}
+
+// Each run of a sweep gets other calls.
+bool BackendWorker::draw_run_at_sites(const PlanOptions& options) {
+  plan_ = node_sweep_.next();
+  const std::uint64_t seed =
+      std::exchange(plan_.seed, plan_.seed + node_sweep_.runs() * kSplitMixGamma);
+  const bool is_drawn = draw_script(options);
+  plan_.seed = seed;
+  takes_points_ = false;
+  return is_drawn;
+}
+
+bool BackendWorker::go_on_with_sweep_of_nodes() {
+  if (!node_sweep_.has_sites() || pace_.is_past_cap()) return false;
+  const bool goes_on = options_.runs == 1 || node_sweep_.is_resumed()
+                           ? node_sweep_.owes_runs()
+                           : node_sweep_.runs() == 1 || (!options_.runs && !pace_.is_seed_over());
+  return goes_on && draw_run_at_sites(options_.plan);
+}
+
+bool BackendWorker::draw_script(const PlanOptions& options) {
   if (!planner_) return true;
   std::string seen = planner_->complete(options, plan_);
   if (!plan_.kind.empty()) kind_ = plan_.kind;

@@ -121,6 +121,7 @@ class BackendSubject : public Subject {
  private:
   Guided guided_;
   std::shared_ptr<KnownCauses> causes_{};
+  std::shared_ptr<SiteLedger> sites_{};
 };
 
 /// Hands out `first`, and then what `make` makes: a backend that was started to ask what it

@@ -56,7 +56,8 @@ class DiskFaults {
     bool maintains = false;           // it has Verb::kMaintain
     bool detects_corruption = false;  // it never loses a write silently
     bool has_old_version = false;
-    bool is_self_contained = false;  // it uses no socket, and writes no file outside its folder
+    bool is_self_contained = false;    // it uses no socket, and writes no file outside its folder
+    bool names_checked_files = false;  // it detects corruption in those, and no other is damaged
   };
 
   virtual ~DiskFaults() = default;

@@ -2,16 +2,18 @@
 
 #include <chrono>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
+#include "harness/faults/fault_tally.h"
 #include "harness/store/runtime.h"
 #include "harness/support/result.h"
 #include "harness/workload/plan/fault_kind.h"
 
 namespace causalcheck {
 
-struct KillAim;
+struct FileAim;
 
 /// What long faults need to know about a replicated store.
 struct FailoverTraits {
@@ -33,8 +35,10 @@ struct Outage {
   std::vector<std::string> nodes{};
   /// Of a partition, where `cuts_links`: the senders and receivers between which packets are lost.
   std::vector<std::pair<std::string, std::string>> links{};
-  Runtime* runtime = nullptr;  // chooses what survives a power loss, and which file calls fail
-  bool is_graceful = false;    // as in LongFault
+  Runtime* runtime = nullptr;    // chooses what survives a power loss, and which file calls fail
+  bool is_graceful = false;      // as in LongFault
+  const FileAim* aim = nullptr;  // only one that names a site
+  bool is_first_try = false;     // at that site
 };
 
 /// Optional power: a backend with nodes that can be kept under a fault for longer than an
@@ -57,9 +61,14 @@ class FailsOver {
   [[nodiscard]] virtual bool has_failed_file_calls() const { return true; }
   /// Makes each node of `outage` stand still at the file call of its aim. `begin_outage` follows,
   /// and `last_losses` then says where they stood.
-  virtual void aim_outage(const Outage& /*outage*/, const KillAim& /*aim*/) {}
-  /// Whether one of them does so now.
+  virtual void aim_outage(const Outage& /*outage*/, const FileAim& /*aim*/) {}
+  /// Whether one of them does so now, or has had its I/O error.
   [[nodiscard]] virtual bool has_reached_aim() const { return false; }
+  /// The later file calls of the nodes belong to `phase`. Until the run's first call of this, they
+  /// have no sites.
+  virtual void enter_phase(std::string_view /*phase*/) {}
+  /// Of this run.
+  [[nodiscard]] virtual SitesOfNodes sites() const { return {}; }
 };
 
 /// Calls `action` for each node of `outage`, and returns the first error.

@@ -39,6 +39,13 @@ struct FaultTally {
 };
 using FaultTallies = std::array<FaultTally, kFaultKindCount>;
 
+struct SiteCount {
+  std::uint64_t calls = 0;  // the most that one node has made there in one stretch of the phase
+  std::uint64_t hits = 0;   // of aimed faults
+};
+/// What a run has seen of the file calls of a cluster's nodes, by fault and then by site.
+using SitesOfNodes = std::map<std::string, std::map<std::string, SiteCount>>;
+
 /// The long faults of a run or a campaign.
 struct LongFaultTally {
   std::uint64_t faults = 0;

@@ -1,5 +1,7 @@
 #include "harness/faults/file_sites.h"
 
+#include <fmt/format.h>
+
 #include <regex>
 
 namespace causalcheck {
@@ -34,6 +36,21 @@ std::string kind_of_file(const std::string& name) {
   std::smatch part;
   if (!std::regex_match(name, part, kStablePart)) return "a file";
   return part[1].matched ? '*' + part.str(1) : part.str(2) + part.str(3);
+}
+
+std::string site_name(std::string_view phase, std::string_view call) {
+  return fmt::format("{}: {}", phase, call);
+}
+
+std::string site_name(std::string_view phase, std::string_view call, std::string_view path) {
+  const std::string file(path.substr(path.rfind('/') + 1));
+  return site_name(phase, fmt::format("{} {}", call, kind_of_file(file)));
+}
+
+// The name of a way of `maintain` may have a colon, and that of a call has none.
+std::pair<std::string, std::string> parts_of_site(const std::string& site) {
+  const std::size_t colon = site.rfind(": ");
+  return {site.substr(0, colon), site.substr(colon + 2)};
 }
 
 }  // namespace causalcheck

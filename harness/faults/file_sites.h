@@ -4,11 +4,14 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "harness/store/runtime.h"
 
-// The file calls of a store in a folder, and how a script aims an I/O error at one of them.
+// The file calls of a store, and how a script aims an I/O error at one of them. A site is a method
+// or a phase, a kind of file call and a kind of file: "maintain: fsync of *.log".
 namespace causalcheck {
 
 /// kNames are opens, creations and renames.
@@ -51,5 +54,13 @@ struct SeenFileCall {
 
 /// "*.log", "MANIFEST": what stays of a file's name from run to run.
 [[nodiscard]] std::string kind_of_file(const std::string& name);
+
+/// `call` is as "fsync of *.log".
+[[nodiscard]] std::string site_name(std::string_view phase, std::string_view call);
+/// `call` is as "fsync of", and `path` is that of its file.
+[[nodiscard]] std::string site_name(std::string_view phase, std::string_view call,
+                                    std::string_view path);
+/// The phase and the call.
+[[nodiscard]] std::pair<std::string, std::string> parts_of_site(const std::string& site);
 
 }  // namespace causalcheck

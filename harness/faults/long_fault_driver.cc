@@ -20,6 +20,10 @@ namespace {
 using OutageTarget = LongFault::Target;
 
 constexpr std::uint32_t kBulkFailuresMax = 12;
+// After an aimed I/O error. Later bulk writes would replace one that it has lost.
+constexpr std::uint32_t kWritesAfterAnError = 4;
+constexpr std::uint32_t kCallsAfterAnError = 8;
+constexpr Time kLagOfReplicas = std::chrono::milliseconds(20);
 constexpr Time kOutageWorkLimit = std::chrono::minutes(3);
 constexpr Time kPhasePollInterval = std::chrono::milliseconds(2);
 constexpr int kPollsOfAFailover = 128;
@@ -91,7 +95,7 @@ Attempt<void> LongFaultDriver::check(const LongFault& fault, const FailsOver* po
   }
   if (fault.aim && !traits.kinds.contains(FaultKind::kPowerLoss)) {
     return Refusal::because(
-        "the plan aims a kill at a file call, but the files of these nodes cannot be watched");
+        "the plan aims a fault at a file call, but the files of these nodes cannot be watched");
   }
   return {};
 }
@@ -101,6 +105,7 @@ LongFaultDriver::LongFaultDriver(const Plan& plan, FailsOver& power, std::vector
                                  const std::atomic<bool>* interrupt, std::function<void()> on_over)
     : faults_(long_faults_of(plan)),
       in_sequence_(faults_.front().in_sequence),
+      is_at_sites_(has_site(faults_.front())),
       is_replay_(!plan.script.empty()),
       events_(plan.events),
       power_(power),
@@ -149,6 +154,7 @@ LongFaultDriver::Leader LongFaultDriver::strike(Leader leader) {
   }
   while (!open_.empty()) end_fault();
   phase_ = Phase::kRecovering;
+  if (is_at_sites_) waits_for_service_ = kBulkFailuresMax;
   if (problem_) return std::nullopt;
   const Time recovery = std::chrono::milliseconds(faults_[triggered_ - 1].recovery_ms);
   const bool is_hit_again =
@@ -172,7 +178,20 @@ void LongFaultDriver::begin_fault(Leader leader) {
   if (fault.target == OutageTarget::kSame && !last_nodes_.empty()) outage.nodes = last_nodes_;
   outage.runtime = &runtime_;
   last_nodes_ = outage.nodes;
-  if (fault.aim) await_aim(outage, *fault.aim);
+  if (fault.aim && has_site(fault)) {
+    outage.aim = &*fault.aim;
+    outage.is_first_try = fault.pick == 0;
+  }
+  const std::string_view aimed_phase = outage.aim == nullptr ? kServingPhase : outage.aim->phase;
+  const bool is_error = outage.kind == FaultKind::kIoError;
+  // The window of a kill opens only when it comes, since it excuses errors and losses.
+  if (fault.aim && !is_error && aimed_phase != kRecoveryPhase && aimed_phase != kShutdownPhase) {
+    power_.aim_outage(outage, *fault.aim);
+    await_aim();
+  }
+  const bool has_aimed = std::exchange(phase_, Phase::kStriking) == Phase::kAiming;
+  if (has_aimed && outage.nodes.size() > 1 && power_.has_reached_aim())
+    sleep_through(kLagOfReplicas);
   ++tally_.faults;
   if (leader && std::ranges::count(outage.nodes, nodes_[*leader]) > 0) ++tally_.at_leader;
   if (in_sequence_) ++tally_.targets[long_fault_name(fault.kind, fault.target)];
@@ -182,24 +201,30 @@ void LongFaultDriver::begin_fault(Leader leader) {
                               fault.kind + " of " + outage_text(outage, fault.target)});
   open_.push_back({outage, window, triggered_ - 1, leader});
   change_nodes(outage, true);
+  if (fault.aim && is_error && aimed_phase != kShutdownPhase) await_calls_after_error();
   began_at_.push_back(runtime_.now());
   phase_ = Phase::kInEffect;
 }
 
-// The fault's window opens only afterwards, since it excuses errors and losses.
-void LongFaultDriver::await_aim(const Outage& outage, const KillAim& aim) {
-  constexpr Time kAimMax = std::chrono::seconds(10);
-  constexpr Time kLagOfReplicas = std::chrono::milliseconds(20);
-  power_.aim_outage(outage, aim);
-  phase_ = Phase::kAiming;
+bool LongFaultDriver::are_aimed_calls_due() const {
   const std::pair trigger(static_cast<std::uint32_t>(triggered_ - 1), kDueAtTrigger);
+  return std::pair(due_fault_, due_ms_) <= trigger && !stopped_ && !has_given_up();
+}
+
+void LongFaultDriver::await_aim() {
+  constexpr Time kAimMax = std::chrono::seconds(10);
+  phase_ = Phase::kAiming;
   const Time until = runtime_.now() + kAimMax;
-  while (!power_.has_reached_aim() && std::pair(due_fault_, due_ms_) <= trigger && !stopped_ &&
-         !has_given_up() && runtime_.now() < until) {
+  while (!power_.has_reached_aim() && are_aimed_calls_due() && runtime_.now() < until)
     sleep_through(kPhasePollInterval);
-  }
-  phase_ = Phase::kStriking;
-  if (outage.nodes.size() > 1 && power_.has_reached_aim()) sleep_through(kLagOfReplicas);
+}
+
+// A node that overlooks the error shows that only if it gets more calls.
+void LongFaultDriver::await_calls_after_error() {
+  await_aim();
+  const Time until = runtime_.now() + call_limit();
+  while (calls_after_aim_ < kCallsAfterAnError && are_aimed_calls_due() && runtime_.now() < until)
+    sleep_through(kPhasePollInterval);
 }
 
 // Returns the leader that was elected meanwhile, or else `leader`.
@@ -228,7 +253,7 @@ LongFaultDriver::Leader LongFaultDriver::sit_out_fault(Leader leader) {
 // meet the other nodes before the fault ends.
 void LongFaultDriver::await_calls() {
   constexpr std::uint64_t kAnswersWanted = 20;
-  if (!in_sequence_ || !is_replay_ || last_nodes_.size() == nodes_.size()) return;
+  if (!in_sequence_ || !is_replay_ || is_at_sites_ || last_nodes_.size() == nodes_.size()) return;
   const std::uint64_t enough = answers_ + kAnswersWanted;
   const Time until = runtime_.now() + std::min(3 * call_limit(), traits_.failover * 3 / 2);
   while (!stopped_ && !has_given_up() && due_fault_ < triggered_ &&
@@ -326,6 +351,10 @@ void LongFaultDriver::trigger() {
   if (phase_ != Phase::kWaiting || (stopped_ && !(is_replay_ && in_sequence_))) return;
   phase_ = faults_[triggered_].aim ? Phase::kArming : Phase::kStriking;
   paced_by_ = triggered_++;
+  if (is_at_sites_) {
+    bulk_until_.reset();
+    bulk_failures_ = calls_after_aim_ = 0;
+  }
   std::uint64_t own_ms = 0;
   std::uint64_t all_ms = 0;
   for (std::size_t i = paced_by_; i < faults_.size(); ++i) {
@@ -369,17 +398,32 @@ bool LongFaultDriver::pace(Runtime& runtime) {
   return !(in_sequence_ && is_over());
 }
 
-bool LongFaultDriver::is_bulk_over() const {
+bool LongFaultDriver::is_bulk_over(std::uint32_t due_fault) const {
+  if (is_at_sites_ && due_fault >= triggered_) return false;
+  if (is_at_sites_ && (due_fault < began_at_.size() || calls_after_aim_ >= kWritesAfterAnError))
+    return true;
   return bulk_failures_ >= kBulkFailuresMax || scheduler_.now() > bulk_until_.value_or(Time::max());
 }
 
 bool LongFaultDriver::is_bulk_late() const {
-  return bulk_failures_ < kBulkFailuresMax && bulk_until_.has_value();
+  return !is_at_sites_ && bulk_failures_ < kBulkFailuresMax && bulk_until_.has_value();
 }
 
-void LongFaultDriver::back_off(Runtime& runtime) {
-  ++bulk_failures_;
+void LongFaultDriver::after_call(bool is_bulk, bool is_ok, Runtime& runtime) {
+  if (is_at_sites_ && phase_ == Phase::kAiming && power_.has_reached_aim()) ++calls_after_aim_;
+  if (is_ok) {
+    waits_for_service_ = 0;
+    return;
+  }
+  if (is_bulk) ++bulk_failures_;
+  if (is_at_sites_ ? waits_for_service_ == 0 : !is_bulk) return;
+  if (is_at_sites_) --waits_for_service_;
   runtime.sleep_until(runtime.now() + traits_.failover / kSettlingShare);
+}
+
+void LongFaultDriver::enter_phase_of(const Invocation& call) {
+  if (!is_at_sites_) return;
+  power_.enter_phase(call.verb == ApiVerb::kMaintain ? call.method() : std::string(kServingPhase));
 }
 
 void LongFaultDriver::await(std::uint32_t due_fault, std::uint32_t due_ms, bool is_bulk,
@@ -396,7 +440,8 @@ void LongFaultDriver::await(std::uint32_t due_fault, std::uint32_t due_ms, bool 
   if (due_ms < kDueAtTrigger) return;
   wait_until(runtime, [&] {
     if (triggered_ <= due_fault) trigger();
-    return phase_ != Phase::kArming &&
+    const bool are_nodes_away = phase_ >= Phase::kStriking && is_at_sites_;
+    return phase_ != Phase::kArming && !are_nodes_away &&
            (due_ms < kDueAtEffect ? triggered_ : began_at_.size()) > due_fault;
   });
   if (due_ms < kDueAtEffect || has_given_up() || began_at_.size() <= due_fault) return;
@@ -441,7 +486,7 @@ Time LongFaultDriver::call_limit() const {
 }
 
 Time LongFaultDriver::shorten(Time deadline) const {
-  if (!is_in_effect()) return deadline;
+  if (!is_in_effect() || phase_ == Phase::kAiming) return deadline;
   return std::min(deadline, runtime_.now() + call_limit());
 }
 

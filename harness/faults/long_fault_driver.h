@@ -33,6 +33,9 @@ namespace causalcheck {
 /// spread over the fault and the recovery after it. Then the next fault follows. A kill with an aim
 /// waits for its file call, during the calls at full speed.
 ///
+/// Faults that are aimed at sites have no length. Clients wait while the nodes are down, and go on
+/// at full speed as soon as those serve again.
+///
 /// Like FaultInjector, it is used by fibers that hold the scheduler's lock.
 class LongFaultDriver {
  public:
@@ -49,12 +52,15 @@ class LongFaultDriver {
   [[nodiscard]] bool pace(Runtime& runtime);
   /// Waits until a replayed call with these members of ScriptEntry may be made.
   void await(std::uint32_t due_fault, std::uint32_t due_ms, bool is_bulk, Runtime& runtime);
-  /// Whether the bulk writes have had their time, or have failed too often.
-  [[nodiscard]] bool is_bulk_over() const;
+  /// Tells the nodes to which phase the file calls of `call` belong, if their sites matter.
+  void enter_phase_of(const Invocation& call);
+  /// Whether the bulk writes of that fault have had their time, have failed too often, or have
+  /// brought the nodes to its site.
+  [[nodiscard]] bool is_bulk_over(std::uint32_t due_fault) const;
   /// Whether that is because their time has ended, and not because they keep failing.
   [[nodiscard]] bool is_bulk_late() const;
-  /// Gives the nodes some time, after a bulk write has failed.
-  void back_off(Runtime& runtime);
+  /// Gives the nodes some time if a bulk write has failed, or a call that waits for them to serve.
+  void after_call(bool is_bulk, bool is_ok, Runtime& runtime);
   /// Notes when the call that starts at `call` was made.
   void note_call(Position call);
   /// The call that `client` made at `start` has returned.
@@ -73,14 +79,13 @@ class LongFaultDriver {
   /// exited.
   [[nodiscard]] bool has_given_up() const { return problem_ || has_lost_node_ || is_interrupted(); }
   /// Whether nodes are being kept down or cut off, or are being brought back.
-  [[nodiscard]] bool is_in_effect() const {
-    return phase_ == Phase::kStriking || phase_ == Phase::kInEffect;
-  }
+  [[nodiscard]] bool is_in_effect() const { return phase_ == Phase::kStriking || !open_.empty(); }
   /// When the last outage ended, by the scheduler's clock. None if there was none, or it goes on.
   [[nodiscard]] std::optional<Time> healed_at() const { return healed_at_; }
   [[nodiscard]] Time catch_up() const { return traits_.catch_up; }
   [[nodiscard]] const std::optional<std::string>& problem() const { return problem_; }
   [[nodiscard]] const LongFaultTally& tally() const { return tally_; }
+  [[nodiscard]] SitesOfNodes sites() const { return power_.sites(); }
   /// The I/O errors during which no file call failed.
   [[nodiscard]] std::uint32_t idle_io_errors() const { return idle_io_errors_; }
   [[nodiscard]] const FaultTimeline& timeline() const { return timeline_; }
@@ -112,7 +117,9 @@ class LongFaultDriver {
   void conduct();
   [[nodiscard]] Leader strike(Leader leader);
   void begin_fault(Leader leader);
-  void await_aim(const Outage& outage, const KillAim& aim);
+  void await_aim();
+  void await_calls_after_error();
+  [[nodiscard]] bool are_aimed_calls_due() const;
   [[nodiscard]] Leader sit_out_fault(Leader leader);
   void await_calls();
   void end_fault();
@@ -129,6 +136,7 @@ class LongFaultDriver {
 
   const std::vector<LongFault> faults_;
   const bool in_sequence_;
+  const bool is_at_sites_;
   const bool is_replay_;
   const std::uint64_t events_;
   FailsOver& power_;
@@ -158,6 +166,8 @@ class LongFaultDriver {
   bool is_in_bulk_ = false;  // that call is a bulk write under its fault
   std::optional<Time> bulk_until_{};
   std::uint32_t bulk_failures_ = 0;
+  std::uint32_t calls_after_aim_ = 0;    // since the nodes have reached the site of this fault
+  std::uint32_t waits_for_service_ = 0;  // that failed calls may still make; a success ends them
   std::vector<OpenOutage> open_{};
   std::vector<std::string> last_nodes_{};
   std::map<Position, std::pair<std::uint32_t, std::uint32_t>> call_times_{};  // fault, time

@@ -52,7 +52,9 @@ void Coverage::merge(const Coverage& other) {
   for (const auto& [method, points] : other.points_held) points_held[method] |= points;
   for (const auto& [name, runs] : other.runs_at_point) runs_at_point[name] += runs;
   for (const auto& [name, runs] : other.runs_with_true_point) runs_with_true_point[name] += runs;
-  for (const auto& [site, errors] : other.errors_at_site) errors_at_site[site] += errors;
+  for (const auto& [fault, sites] : other.faults_at_site) {
+    for (const auto& [site, hits] : sites) faults_at_site[fault][site] += hits;
+  }
   lacks_delete = lacks_delete || other.lacks_delete;
   lacks_read_then_write = lacks_read_then_write || other.lacks_read_then_write;
   topics = std::max(topics, other.topics);

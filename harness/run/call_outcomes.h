@@ -111,8 +111,9 @@ struct Coverage {
   /// those in which it was true. The first also has the names that the contract lists.
   std::map<std::string, std::uint64_t> runs_at_point{};
   std::map<std::string, std::uint64_t> runs_with_true_point{};
-  /// Of a table in a folder: the aimed I/O errors at each site of its file calls that was seen.
-  std::map<std::string, std::uint64_t> errors_at_site{};
+  /// By fault, and then by each site of the store's file calls that was seen: the aimed faults that
+  /// have hit it.
+  std::map<std::string, std::map<std::string, std::uint64_t>> faults_at_site{};
 
   void offer(CallType type) { offered_calls |= 1U << static_cast<unsigned>(type); }
   [[nodiscard]] bool offers(CallType type) const {

@@ -169,7 +169,9 @@ EndingRule ending_of(const History& history, const EndingClock& clock) {
     return ending;
   }
   if (model::may_stop_for_good(history)) {
-    const bool has_to_read = offer.is_in_folder && has_reopened_since_errors(history);
+    // A node of a cluster is started again at the end of each I/O error.
+    const bool has_to_read =
+        clock.is_cluster || (offer.is_in_folder && has_reopened_since_errors(history));
     const auto is_excused = [has_to_read](const ApiCall& call) {
       return !has_to_read || !is_plain_read(call.invocation);
     };

@@ -220,8 +220,9 @@ void Replayer::act(const Act& act) {
   if (failure_) return;
   const auto place = static_cast<std::size_t>(act.entry - script_.data());
   const LongFaultDriver* const driver = faults_ == nullptr ? nullptr : faults_->long_fault();
-  const bool is_useless = threads_ != nullptr && driver != nullptr &&
-                          (driver->has_given_up() || (entry.is_bulk && driver->is_bulk_over()));
+  const bool is_useless =
+      threads_ != nullptr && driver != nullptr &&
+      (driver->has_given_up() || (entry.is_bulk && driver->is_bulk_over(entry.due_fault)));
   if (is_call && (has_spun_ || stall_ || is_useless || (skips_ && skips_(place)))) {
     if (is_useless && entry.is_bulk && driver->is_bulk_late()) ++late_bulk_writes_;
     done(act.begins);
@@ -343,9 +344,9 @@ void Replayer::make_other_call(Client& client, const Act& act) {
                               simulation_->work().steps - steps_before >= kStepsOfASpin);
     if (reply.has_value() && reply->invoked != nullptr && !reply->invoked->is_unknown())
       calls_.note_progress();
-    if (entry.is_bulk && faults_ != nullptr && faults_->long_fault() != nullptr &&
-        (reply.has_error() || reply->invoked == nullptr || !reply->invoked->is_ok())) {
-      faults_->long_fault()->back_off(*client.runtime);
+    if (faults_ != nullptr && faults_->long_fault() != nullptr) {
+      const bool is_ok = reply.has_value() && reply->invoked != nullptr && reply->invoked->is_ok();
+      faults_->long_fault()->after_call(entry.is_bulk, is_ok, *client.runtime);
     }
     if (faults_ != nullptr) note_outcome(client, made, reply);
     if (entry.is_unanswered && entry.verb == Verb::kInvoke && reply.has_value()) {
@@ -454,6 +455,7 @@ void Replayer::keep_time(const Act& act, Runtime& runtime) {
   ++keeping_time_;
   faults_->long_fault()->await(entry.due_fault, is_early ? 0 : entry.due_ms, entry.is_bulk,
                                runtime);
+  faults_->long_fault()->enter_phase_of(entry.invocation);
   --keeping_time_;
   moved_at_ = clients_time();
 }

@@ -280,6 +280,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   if (simulation_ != nullptr) add_simulated_work(plan, simulation_->work(), result.coverage);
   if (const LongFaultDriver* const outages = long_fault()) {
     result.long_faults = outages->tally();
+    result.sites_of_nodes = outages->sites();
     if (info_.api_options)
       note_late_bulk_writes(plan, clients_.replayer().late_bulk_writes(), result.coverage);
     result.faults[static_cast<std::size_t>(FaultKind::kIoError)].hit -= outages->idle_io_errors();
@@ -296,8 +297,13 @@ void Runner::Parts::prepare_faults(const Plan& plan, const History* recorded) {
   if (cluster_ != nullptr) {
     cluster_->expect_faults(kinds_of_long_faults(plan), !is_drawn);
     if (plan.long_fault && plan.long_fault->needs_new_cluster) cluster_->replace_at_reset();
-    const auto is_aimed = [](const LongFault& fault) { return fault.aim.has_value(); };
-    if (std::ranges::any_of(long_faults_of(plan), is_aimed)) cluster_->watch_from_reset();
+    bool may_fail_reads = false;
+    for (const LongFault& fault : long_faults_of(plan)) {
+      if (!fault.aim) continue;
+      cluster_->watch_from_reset();
+      may_fail_reads = may_fail_reads || fault.kind == to_string(FaultKind::kIoError);
+    }
+    cluster_->watch_reads(may_fail_reads);
   }
   if (disk() == nullptr) return;
   // A replay gets a new process, as it does in a new campaign.

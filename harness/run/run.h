@@ -55,6 +55,7 @@ struct TestReach {
   bool owns_folder = false;         // the harness can kill the store and cut its power
   bool has_network = false;         // its nodes run on a simulated network
   bool has_seeded_threads = false;  // as Runner has it
+  bool damages_some_files = false;  // `corruption` spares those that the contract does not name
   bool operator==(const TestReach&) const = default;
 };
 
@@ -94,6 +95,7 @@ struct RunResult {
   bool went_down = false;  // the backend exited or was killed for hanging, without a fault
   bool has_hung = false;   // the first of `errors` is a call of a table that did not return
   std::vector<std::string> buggify_names{};  // of the points that it has reached
+  SitesOfNodes sites_of_nodes{};             // if its long faults are aimed at sites
 };
 
 /// The limits that a user may set. Each has a default.

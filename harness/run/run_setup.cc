@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <chrono>
 
+#include "harness/faults/disk_faults.h"
 #include "harness/faults/fails_over.h"
 #include "harness/faults/fault_powers.h"
+#include "harness/store/owns_folder.h"
 #include "harness/store/speaks_exec.h"
 #include "harness/workload/plan/long_fault.h"
 
@@ -35,6 +37,8 @@ TestReach reach_of(Backend& backend) {
   reach.has_network = has_nodes(powers);
   if (reach.has_network) reach.cuts_clients_only = reach.faults_above_adapter = false;
   reach.owns_folder = powers.folder != nullptr;
+  DiskFaults* const disk = reach.owns_folder ? powers.folder->disk_faults() : nullptr;
+  reach.damages_some_files = disk != nullptr && disk->disk_traits().names_checked_files;
   reach.simulated = powers.simulation != nullptr;
   reach.has_seeded_threads = powers.remote != nullptr;
   reach.on_threads = powers.declared.execution == Execution::kThreads;

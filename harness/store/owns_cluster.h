@@ -38,6 +38,8 @@ class OwnsCluster {
   [[nodiscard]] virtual bool allows_copies() const = 0;
   /// From the next `reset` on, the file calls of the nodes are watched.
   virtual void watch_from_reset() {}
+  /// Whether that includes their reads. A change needs new servers.
+  virtual void watch_reads(bool /*watches*/) {}
 };
 
 }  // namespace causalcheck

@@ -34,6 +34,9 @@ type Contract struct {
 	Watch            []string `json:"watch"`
 	Untested         []string `json:"untested"`
 
+	// DetectsCorruption has shell patterns for the names of the files in which the store detects any damage.
+	DetectsCorruption []string `json:"detects_corruption,omitempty"`
+
 	Points     []string    `json:"points,omitempty"` // names of Buggify and Sometimes that some run has to reach
 	Dictionary *Dictionary `json:"dictionary,omitempty"`
 

@@ -95,6 +95,8 @@ export interface Contract {
   duplicates?: boolean;
   redelivery_ms?: number;
   lag_ms?: number;
+  /** Shell patterns for the names of the files in which the store detects any damage. */
+  detects_corruption?: string[];
   /** Names of `buggify` and `sometimes` that some run has to reach. */
   points?: string[];
   /** The store's own keys, values, sizes in bytes and durations in milliseconds. Runs use them and their neighbours. */

@@ -188,6 +188,14 @@ class Corruption(DiskTest):
         self.assertNotEqual(self.campaign(paged("claims-detection"), f"{flags} 40", 1)["violations"][0]["guarantee"], "integrity")
         self.campaign(engine(), f"{flags} 4", 0)
 
+    def test_a_contract_names_the_files_in_which_damage_is_detected(self) -> None:
+        store = f"{sys.executable} -S {SOURCE}/tests/folder/checked_store.py"
+        flags = "--faults corruption --seed 1 --events 20 --vary keys --runs"
+        result = self.campaign(f"{store} '*.sst'", f"{flags} 8", 0)
+        self.assertIn("unchecked-files", [line["id"] for line in result["not_tested"]])
+        self.assertIn("1.sst", self.told(self.campaign(f"{store} '*.sst' swallows", f"{flags} 40", 1)))
+        self.assertIn("log", self.told(self.campaign(f"{store} '*'", f"{flags} 40", 1)))
+
     def test_it_is_no_part_of_heavy(self) -> None:
         said = self.sh(f"causalcheck fuzz {shlex.quote('exec:' + engine())} --faults heavy --seed 1 --events 5 --vary none || true")
         self.assertIn("io-error", said.splitlines()[0])

@@ -7,7 +7,7 @@ from tests.program import FIND_ONLY, SOURCE
 
 
 class Sites(FolderTest):
-    def campaign(self, bug, code, runs=100, faults="io-error", flags=FIND_ONLY, kind="error-sweep"):
+    def campaign(self, bug, code, runs=100, faults="io-error", flags=FIND_ONLY, kind="sweep"):
         return self.result(f"fuzz 'exec:{sys.executable} -S {SOURCE}/tests/folder/sharded_store.py {bug}' --faults {faults} "
                            f"--seed 1 --kind {kind} --runs {runs} --events 16 {flags}", code)
 
@@ -18,17 +18,22 @@ class Sites(FolderTest):
 
     def test_a_correct_store_holds_with_an_error_at_each_site(self):
         result = self.campaign("", 0, runs=6, faults="io-error,power-loss")
-        sites = result["errors_at_site"]
+        sites = result["faults_at_site"]["io-error"]
         self.assertLessEqual({"first open: write of *.new", "recovery: read of index", "close: rename to index", "open: read of index",
                               "get: read of *.rows", "put: fsync of *.new", "maintain: rename to index"}, set(sites))
         self.assertEqual([site for site, errors in sites.items() if errors == 0], [])
-        self.assertNotIn("error-sites", str(result["not_tested"]))
+        self.assertNotIn("sites", [line["id"] for line in result["not_tested"]])
 
     def test_what_had_no_error_is_named_and_fails_no_strict_test(self):
-        for faults, kind, untested in ("io-error", "error-sweep", "error-sites"), ("power-loss", "map", "io-errors"):
+        for faults, kind, untested in ("io-error", "sweep", "sites"), ("power-loss", "map", "io-errors"):
             with self.subTest(faults):
                 lines = [line for line in self.campaign("", 0, 2 if faults == "io-error" else 12, faults, kind=kind)["not_tested"] if line["id"] == untested]
                 self.assertEqual([line.get("gaps", []) for line in lines], [[]])
+
+    def test_a_default_budget_goes_on_until_each_site_has_had_its_error(self):
+        result = self.result(f"fuzz 'exec:{sys.executable} -S {SOURCE}/tests/folder/sharded_store.py' --faults io-error --seed 1 --events 16 "
+                             f"--time 100ms --max-time 1h --jobs 2 {FIND_ONLY}")
+        self.assertNotIn(0, result["faults_at_site"]["io-error"].values())
 
     def test_an_error_in_the_first_open(self):
         self.assertRegex(self.found("create-write"), r"in an empty folder.*write of index.new")

@@ -10,6 +10,7 @@ causalcheck_add_adapter(
     cluster_nodes.cc cluster_nodes.h
     cluster_outages.cc
     cluster_probe.cc cluster_probe.h
+    cluster_sites.cc
     guest_messages.cc guest_messages.h
     merged_log_text.cc merged_log_text.h
     named_inputs.cc named_inputs.h

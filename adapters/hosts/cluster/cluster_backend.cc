@@ -44,7 +44,8 @@ Result<void> ClusterBackend::start_once(bool watched) {
   nodes_.reset();
   has_had_fault_ = is_spent_ = is_upgraded_ = may_be_damaged_ = false;
   const std::uint64_t earlier_probe = served_probe_;
-  Result<std::unique_ptr<ClusterNodes>> started = ClusterNodes::start(file_, watched);
+  Result<std::unique_ptr<ClusterNodes>> started =
+      ClusterNodes::start(file_, watched, watches_reads_);
   if (started.has_error()) return started.error();
   nodes_ = *std::move(started);
   Result<void> done = start_program();
@@ -259,10 +260,11 @@ Result<void> ClusterBackend::reset(const RunInfo& run) {
     const std::lock_guard lock(mutex_);
     is_spent_ = is_spent_ || failure_ || (nodes_ != nullptr && nodes_->sanitizer_report());
     failure_.reset();
+    hits_at_sites_.clear();
   }
   is_spent_ = is_aiming_.exchange(false) || is_spent_ ||
               (program_ != nullptr && program_->api().needs_new_store());
-  has_lost_power_ = false;
+  has_lost_power_ = has_phases_ = false;
   const bool was_disturbed = disturbed_.exchange(false);
   file_system_ = run.power_loss.value_or(file_system_);
   const bool is_watched = nodes_ != nullptr && nodes_->is_watched();
@@ -271,14 +273,17 @@ Result<void> ClusterBackend::reset(const RunInfo& run) {
                            expected_.contains(FaultKind::kSlowDisk);
   Result<void> ready;
   if (nodes_ == nullptr || is_spent_ || is_upgraded_ || nodes_->died() ||
-      (needs_watch && !is_watched)) {
+      (needs_watch && !is_watched) || nodes_->watches_reads() != watches_reads_) {
     ready = start(is_watched || needs_watch);
   } else if (was_disturbed) {
     ready = await_service();
   }
   has_told_failure_ = false;
   if (ready.has_error()) return ready;
-  for (std::size_t i = 0; i < file_.nodes; ++i) nodes_->data(i).forget_interruption();
+  for (std::size_t i = 0; i < file_.nodes; ++i) {
+    nodes_->data(i).forget_interruption();
+    nodes_->data(i).forget_sites();
+  }
   return program_->reset(run);
 }
 

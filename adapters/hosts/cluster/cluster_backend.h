@@ -124,6 +124,7 @@ class ClusterBackend : public Backend,
   }
   void replace_at_reset() override { is_spent_ = true; }
   void watch_from_reset() override { has_aimed_kills_ = true; }
+  void watch_reads(bool watches) override { watches_reads_ = watches; }
   void expect_faults(FaultSet kinds, bool is_replay) override;
   [[nodiscard]] bool allows_copies() const override {
     return file_.parallel && facts_.why_no_cuts.empty();
@@ -151,8 +152,10 @@ class ClusterBackend : public Backend,
   [[nodiscard]] FailoverTraits failover_traits() const override { return facts_.traits; }
   [[nodiscard]] Result<std::string> leader() override;
   [[nodiscard]] Result<std::string> leader_within(Time wait) override;
-  void aim_outage(const Outage& outage, const KillAim& aim) override;
+  void aim_outage(const Outage& outage, const FileAim& aim) override;
   [[nodiscard]] bool has_reached_aim() const override;
+  void enter_phase(std::string_view phase) override;
+  [[nodiscard]] SitesOfNodes sites() const override;
   [[nodiscard]] Result<void> begin_outage(const Outage& outage) override;
   [[nodiscard]] Result<void> end_outage(const Outage& outage) override;
   [[nodiscard]] std::string last_losses() const override;
@@ -171,6 +174,9 @@ class ClusterBackend : public Backend,
   [[nodiscard]] Result<bool> probe_changes_data();
   [[nodiscard]] std::optional<std::string> file_beside_data();
   [[nodiscard]] Result<void> locate_data(std::uint64_t earlier_probe);
+  [[nodiscard]] Result<void> reach_phase(const Outage& outage, const FileAim& aim);
+  void await_quiet_disks(const Outage& outage);
+  void note_hit_at_site(const Outage& outage);
   [[nodiscard]] Result<void> kill(const Outage& outage);
   [[nodiscard]] Result<void> shut_down(const std::string& node);
   [[nodiscard]] Result<void> restart_in_turn(const Outage& outage);
@@ -207,6 +213,8 @@ class ClusterBackend : public Backend,
   bool may_be_damaged_ = false;  // its files
   FaultSet expected_{};
   bool has_aimed_kills_ = false;
+  bool watches_reads_ = false;
+  std::atomic<bool> has_phases_{false};      // in this run
   std::atomic<bool> is_aiming_{false};       // a node may stop at a file call, or has done so
   std::uint32_t slow_leader_answers_ = 0;    // in a row
   std::atomic<bool> has_lost_power_{false};  // since the last reset
@@ -218,7 +226,8 @@ class ClusterBackend : public Backend,
   mutable std::mutex mutex_{};
   std::optional<StoreFailure> failure_{};  // guarded by `mutex_`
   std::atomic<bool> has_failed_file_calls_{false};
-  std::string losses_{};  // guarded by `mutex_`
+  std::string losses_{};          // guarded by `mutex_`
+  SitesOfNodes hits_at_sites_{};  // of this run; guarded by `mutex_`
 };
 
 }  // namespace causalcheck

@@ -32,6 +32,7 @@ namespace causalcheck {
 namespace {
 
 constexpr int kPortPollMs = 20;
+constexpr int kPollsAfterAnErrorMax = 100;
 constexpr int kInitRetryMs = 200;
 constexpr const char* kUpgradedSuffix = ".upgraded";
 constexpr std::chrono::seconds kVersionWait{10};
@@ -116,14 +117,15 @@ std::optional<std::filesystem::path> place_for_durable_data() {
   return std::nullopt;
 }
 
-Result<std::unique_ptr<ClusterNodes>> ClusterNodes::start(const ClusterFile& file, bool watched) {
+Result<std::unique_ptr<ClusterNodes>> ClusterNodes::start(const ClusterFile& file, bool watched,
+                                                          bool watches_reads) {
   Result<ServerFolder> folder =
       ServerFolder::make("cluster", watched ? place_for_durable_data().value_or("") : "");
   if (folder.has_error()) return folder.error();
   Result<PlainPath> plain = PlainPath::to(folder->path());
   if (plain.has_error()) return plain.error();
   std::unique_ptr<ClusterNodes> nodes(
-      new ClusterNodes(file, watched, *std::move(folder), *std::move(plain)));
+      new ClusterNodes(file, watched, watches_reads, *std::move(folder), *std::move(plain)));
   const std::string& path = nodes->set_.folder.path();
   std::vector<NodePlace>& places = nodes->places_ = places_of(file);
   Result<std::unique_ptr<ClusterNetwork>> network =
@@ -227,6 +229,7 @@ Result<void> ClusterNodes::launch(std::size_t node) {
   if (watched_ && place.role == nullptr) {
     // What `setup` wrote counts as synced long ago.
     data(node).accept_changes();
+    data(node).watch_reads(watches_reads_);
     data(node).launch(run);
   } else {
     run();
@@ -241,12 +244,19 @@ Result<void> ClusterNodes::await_port(std::size_t node) {
   const auto until = std::chrono::steady_clock::now() + file_.start_timeout;
   const Server& one = server(node);
   Listening listening = Listening::kNo;
-  while (one.alive() && std::chrono::steady_clock::now() < until) {
+  // After an I/O error a node may exit or never listen, and it may go on as if nothing had
+  // happened.
+  int polls_after_error = 0;
+  while (one.alive() && std::chrono::steady_clock::now() < until &&
+         polls_after_error < kPollsAfterAnErrorMax) {
     listening = network_->listening(node, places_[node].port);
-    if (listening == Listening::kYes) return {};
+    if (listening == Listening::kYes || std::ranges::any_of(data_, &WatchedFolder::is_frozen))
+      return {};
     if (process_is_interrupted) return Error(ErrorCode::kUnavailable, "interrupted");
+    if (data(node).has_failed_call()) ++polls_after_error;
     ::poll(nullptr, 0, kPortPollMs);
   }
+  if (data(node).has_failed_call()) return {};
   std::string what = fmt::format("{} before it listened on {}", one.state(), address(node));
   if (one.has_succeeded()) what += "; \"start\" has to keep the server in the foreground";
   if (one.alive()) {
@@ -330,7 +340,7 @@ bool ClusterNodes::shut_down(std::size_t node, Time grace) {
   data(node).send(OwnSignal::kTerminate, [&] { server(node).ask_to_exit(); });
   lock.unlock();
   for (int pause_ms = 5; !server(node).processes().empty() && !process_is_interrupted &&
-                         std::chrono::steady_clock::now() < until;
+                         !data(node).is_frozen() && std::chrono::steady_clock::now() < until;
        pause_ms = std::min(pause_ms + pause_ms / 4, kExitPollMsMax))
     ::poll(nullptr, 0, pause_ms);
   const bool has_ended = server(node).processes().empty();

@@ -43,10 +43,12 @@ struct NodeExit {
 class ClusterNodes {
  public:
   /// Runs `setup` and `start` on each node, waits for the ports, and runs `init`. `file` outlives
-  /// this object. Only `watched` nodes can lose their power, which slows their file calls.
+  /// this object. Only `watched` nodes can lose their power, which slows their file calls. With
+  /// `watches_reads`, their reads can fail too.
   /// Errors: kUnavailable, with the command's last output.
   [[nodiscard]] static Result<std::unique_ptr<ClusterNodes>> start(const ClusterFile& file,
-                                                                   bool watched);
+                                                                   bool watched,
+                                                                   bool watches_reads);
   // The servers end before whatever watches their folders.
   ~ClusterNodes() { set_.servers.clear(); }
   ClusterNodes(const ClusterNodes&) = delete;
@@ -59,6 +61,7 @@ class ClusterNodes {
   /// The shell command that runs the adapter program where it reaches the nodes.
   [[nodiscard]] std::string adapter_command() const;
   [[nodiscard]] bool is_watched() const { return watched_; }
+  [[nodiscard]] bool watches_reads() const { return watches_reads_; }
   [[nodiscard]] WatchedFolder& data(std::size_t node) { return *data_[node]; }
   /// What is in each node's data directory now.
   [[nodiscard]] std::vector<FolderImage> images() const;
@@ -71,13 +74,13 @@ class ClusterNodes {
   [[nodiscard]] Result<void> resume(std::size_t node);
   /// SIGKILL. A node that has exited is left so, and stays among the `exits`.
   void kill(std::size_t node);
-  /// SIGTERM, and after `grace` SIGKILL. False if that was needed.
+  /// SIGTERM, and after `grace` or at an aimed file call SIGKILL. False if that was needed.
   [[nodiscard]] bool shut_down(std::size_t node, Time grace);
   /// Until its restart, the end of `node` is none of the `exits`.
   void allow_exit(std::size_t node);
   [[nodiscard]] bool is_killed(std::size_t node) const;
   /// Starts those of `nodes` again that were killed, all before any is waited for: one may need the
-  /// others to open its port. Errors: as of `start`.
+  /// others to open its port. A fault at a file call ends the wait. Errors: as of `start`.
   [[nodiscard]] Result<void> restart(const std::vector<std::size_t>& nodes);
   /// As in ClusterNetwork.
   [[nodiscard]] std::string why_no_cuts() const { return network_->why_no_cuts(); }
@@ -111,8 +114,13 @@ class ClusterNodes {
   [[nodiscard]] std::vector<ServerLog> logs() const;
 
  private:
-  ClusterNodes(const ClusterFile& file, bool watched, ServerFolder folder, PlainPath plain)
-      : file_(file), watched_(watched), set_{std::move(folder)}, plain_(std::move(plain)) {}
+  ClusterNodes(const ClusterFile& file, bool watched, bool watches_reads, ServerFolder folder,
+               PlainPath plain)
+      : file_(file),
+        watched_(watched),
+        watches_reads_(watches_reads),
+        set_{std::move(folder)},
+        plain_(std::move(plain)) {}
 
   [[nodiscard]] Server& server(std::size_t node) const { return *set_.servers[node]; }
   [[nodiscard]] bool has_exited(std::size_t node) const;
@@ -128,6 +136,7 @@ class ClusterNodes {
 
   const ClusterFile& file_;
   const bool watched_;
+  const bool watches_reads_;
   ServerNodes set_;
   const PlainPath plain_;  // to the folder of `set_`
   std::vector<std::unique_ptr<WatchedFolder>> data_{};

@@ -12,9 +12,19 @@
 #include "harness/run/recovery.h"
 #include "harness/run/retries.h"
 #include "harness/run/schedule/steady_runtime.h"
-#include "harness/workload/plan/plan.h"
+#include "harness/workload/plan/long_fault.h"
 
 namespace causalcheck {
+namespace {
+
+/// How a fault at a site has brought its phase about, in words.
+std::string lead_up_to(const Outage& outage) {
+  if (outage.aim != nullptr && outage.aim->phase == kRecoveryPhase)
+    return "first a kill and a restart";
+  return outage.aim != nullptr && outage.aim->phase == kShutdownPhase ? "first SIGTERM" : "";
+}
+
+}  // namespace
 
 Outage ClusterBackend::of_one(FaultKind kind, std::string_view node) const {
   Outage outage{kind, {std::string(node)}};
@@ -77,23 +87,13 @@ std::string ClusterBackend::last_losses() const {
   return losses_;
 }
 
-void ClusterBackend::aim_outage(const Outage& outage, const KillAim& aim) {
-  is_aiming_ = true;
-  const KillPoint point{.calls = aim.calls,
-                        .from_rename = aim.from == KillAim::From::kRename,
-                        .from_creation = aim.from == KillAim::From::kCreation};
-  for (const std::string& node : outage.nodes) nodes_->data(index_of(node)).aim(point, nullptr);
-}
-
-bool ClusterBackend::has_reached_aim() const {
-  return std::ranges::any_of(nodes(), [this](const std::string& node) {
-    return nodes_->data(index_of(node)).is_frozen();
-  });
-}
-
 Result<void> ClusterBackend::begin_outage(const Outage& outage) {
   disturbed_ = has_had_fault_ = true;
   note_in_log(outage, true);
+  if (outage.aim != nullptr) {
+    Result<void> reached = reach_phase(outage, *outage.aim);
+    if (reached.has_error() || outage.kind == FaultKind::kIoError) return reached;
+  }
   if (kFaultsOfVirtualTime.contains(outage.kind)) return spoil_links_or_clocks(outage);
   if (outage.kind == FaultKind::kPartition) return nodes_->cut(links_of(outage));
   if (outage.kind == FaultKind::kIoError) return fail_file_calls(outage);
@@ -127,24 +127,28 @@ Result<void> ClusterBackend::end_outage(const Outage& outage) {
 Result<void> ClusterBackend::kill(const Outage& outage) {
   const bool loses_power = outage.kind == FaultKind::kPowerLoss;
   Outage slow;
-  std::string places;
+  std::string places = lead_up_to(outage);
+  bool has_hit = outage.aim != nullptr && outage.aim->call == kEndOfPhase;
   const Result<void> paused = for_each_node(outage, [&](const std::string& node) -> Result<void> {
     constexpr std::chrono::milliseconds kWriteWait{100};
     WatchedFolder& data = nodes_->data(index_of(node));
     const std::optional<std::string> place = data.disarm();
     if (place)
       places += fmt::format("{}{} was killed {}", places.empty() ? "" : "; ", node, *place);
+    has_hit = has_hit || place;
     if (place || data.is_slow()) {
       data.freeze();
       slow.nodes.push_back(node);
       return {};
     }
+    if (outage.aim != nullptr && nodes_->is_killed(index_of(node))) return {};
     return loses_power && data.hold_synchronous_write(kWriteWait) ? Result<void>()
                                                                   : nodes_->pause(index_of(node));
   });
   switch_virtual_power(outage, false);
   for (const std::string& node : outage.nodes) nodes_->kill(index_of(node));
   is_aiming_ = false;
+  if (has_hit) note_hit_at_site(outage);
   {
     const std::lock_guard lock(mutex_);
     losses_ = std::move(places);
@@ -200,7 +204,7 @@ Result<void> ClusterBackend::restart_in_turn(const Outage& outage) {
 
 Result<void> ClusterBackend::fail_file_calls(const Outage& outage) {
   IoError error = draw_io_error(choices_of(*outage.runtime));
-  // A node's reads are not watched, and it may open no file for a long time.
+  // In such a run a node's reads are not watched, and it may open no file for a long time.
   if (error.first >= IoError::Calls::kNames) error.first = IoError::Calls::kSyncs;
   error.limit = std::chrono::ceil<std::chrono::milliseconds>(2 * facts_.traits.failover);
   for (const std::string& node : outage.nodes) nodes_->data(index_of(node)).fail_calls(error);
@@ -209,8 +213,9 @@ Result<void> ClusterBackend::fail_file_calls(const Outage& outage) {
 
 // A server may exit, or refuse work until it is started again.
 Result<void> ClusterBackend::heal_disks(const Outage& outage) {
-  std::string failed;
+  std::string failed = lead_up_to(outage);
   has_failed_file_calls_ = false;
+  await_quiet_disks(outage);
   const Result<void> kept = for_each_node(outage, [&](const std::string& node) {
     WatchedFolder& data = nodes_->data(index_of(node));
     data.end_errors();
@@ -225,6 +230,7 @@ Result<void> ClusterBackend::heal_disks(const Outage& outage) {
     const std::lock_guard lock(mutex_);
     losses_ = std::move(failed);
   }
+  if (has_failed_file_calls_) note_hit_at_site(outage);
   return kept.has_error() ? kept : restart(outage);
 }
 
@@ -321,7 +327,11 @@ std::optional<StoreFailure> ClusterBackend::exit_after_fault() const {
 Result<void> ClusterBackend::restart(const Outage& outage) {
   std::vector<std::size_t> indices;
   for (const std::string& node : outage.nodes) indices.push_back(index_of(node));
+  for (const std::size_t node : indices) {
+    if (has_phases_) nodes_->data(node).enter_phase(kRecoveryPhase);
+  }
   Result<void> up = nodes_->restart(indices);
+  if (up.has_value()) await_quiet_disks(outage);
   if (up.has_value() || has_ended_from_outside()) return up;
   const std::vector<NodeExit> exits = nodes_->exits();
   const std::string& why = up.error().text;

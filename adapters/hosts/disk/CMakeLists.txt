@@ -18,6 +18,7 @@ causalcheck_add_library(
     folder_image.cc folder_image.h
     io_errors.cc io_errors.h
     power_cut.cc power_cut.h
+    site_log.cc site_log.h
     store_processes.cc store_processes.h
     traced_thread.cc traced_thread.h
     unsynced_writes.cc unsynced_writes.h

@@ -13,9 +13,11 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <system_error>
 
 #include "harness/support/files/file_descriptor.h"
+#include "harness/support/files/unwatched_reads.h"
 
 namespace causalcheck {
 namespace {
@@ -166,11 +168,10 @@ std::vector<scmp_arg_cmp> conditions_of(const CallLayout& layout, bool with_read
   }
   if (layout.kind == CallKindOfFile::kMapShared) return {has_flag(MAP_SHARED)};
   if (layout.kind == CallKindOfFile::kRead) return {{0, SCMP_CMP_GT, STDERR_FILENO, 0}};
-  if (layout.kind != CallKindOfFile::kOpen || layout.flags == kNoArgument || with_reads) return {};
-  // Any file that is read may be the boot id. A supervisor has to read /proc even after the
-  // listener has died, and marks those opens with O_DSYNC.
-  const scmp_arg_cmp of_a_file{static_cast<unsigned>(layout.flags), SCMP_CMP_MASKED_EQ,
-                               O_DIRECTORY | O_DSYNC, 0};
+  if (layout.kind != CallKindOfFile::kOpen || layout.flags == kNoArgument) return {};
+  // Any file that is read may be the boot id.
+  const scmp_datum_t spared = kUnwatchedOpen | (with_reads ? 0 : O_DIRECTORY);
+  const scmp_arg_cmp of_a_file{static_cast<unsigned>(layout.flags), SCMP_CMP_MASKED_EQ, spared, 0};
   return {has_flag(O_WRONLY), has_flag(O_RDWR), has_flag(O_CREAT), has_flag(O_TRUNC), of_a_file};
 }
 
@@ -197,8 +198,10 @@ Result<std::vector<sock_filter>> build_file_call_filter(bool with_reads) {
       result = seccomp_rule_add_array(filter.get(), SCMP_ACT_NOTIFY, number, 0, nullptr);
     }
     for (const scmp_arg_cmp& one : conditions) {
+      const std::array both{one, scmp_arg_cmp{3, SCMP_CMP_NE, kUnwatchedRead, 0}};
+      const unsigned count = std::string_view(layout.name) == "read" ? 2 : 1;
       if (result == 0)
-        result = seccomp_rule_add_array(filter.get(), SCMP_ACT_NOTIFY, number, 1, &one);
+        result = seccomp_rule_add_array(filter.get(), SCMP_ACT_NOTIFY, number, count, both.data());
     }
   }
   // seccomp_load would give this process a single listener, and each folder needs its own.

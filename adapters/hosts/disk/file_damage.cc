@@ -1,6 +1,7 @@
 #include "adapters/hosts/disk/file_damage.h"
 
 #include <fmt/format.h>
+#include <fnmatch.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -25,9 +26,17 @@ std::uint64_t used_byte(const FileImage& content, std::uint32_t choice) {
                       : used[choice / blocks.size() % used.size()];
 }
 
+bool is_named_by(const std::vector<std::string>& patterns, const std::string& path) {
+  const std::string name = path.substr(path.rfind('/') + 1);
+  return patterns.empty() || std::ranges::any_of(patterns, [&name](const std::string& pattern) {
+           return ::fnmatch(pattern.c_str(), name.c_str(), 0) == 0;
+         });
+}
+
 }  // namespace
 
-std::string damage_file(const Choose& choose, std::string_view hidden_prefix, FolderImage& folder) {
+std::string damage_file(const Choose& choose, std::string_view hidden_prefix,
+                        const std::vector<std::string>& patterns, FolderImage& folder) {
   enum Damage : std::uint8_t { kFlips = 5, kZeroed = kFlips, kTruncated, kRemoved, kDamages };
   const std::uint32_t damage = choose(kDamages);
   const std::uint32_t which = choose(kPlaces);
@@ -35,7 +44,9 @@ std::string damage_file(const Choose& choose, std::string_view hidden_prefix, Fo
   const std::uint32_t bit = choose(8);
   std::vector<FolderImage::Item*> files;
   for (FolderImage::Item& item : folder.items) {
-    if (item.content.size() > 0 && item.content.bytes_stored() > 0) files.push_back(&item);
+    if (item.content.size() > 0 && item.content.bytes_stored() > 0 &&
+        is_named_by(patterns, item.path))
+      files.push_back(&item);
   }
   if (files.empty()) return {};
   FolderImage::Item& file = *files[which % files.size()];

@@ -40,10 +40,6 @@ bool needs_room(const FileCall& call) {
   return call.kind != FileCall::Kind::kRead && call.kind != FileCall::Kind::kResize;
 }
 
-std::string call_name(const FileCall& call) {
-  return fmt::format("{} {}", call.name, call.kind == FileCall::Kind::kRename ? "to" : "of");
-}
-
 IoError draw_error_at(FileCallClass first, std::uint32_t skipped, const Choose& choose) {
   using enum FileCallClass;
   constexpr std::array kFailures{1U, 2U, 2U, IoError::kUntilHealed};
@@ -85,7 +81,7 @@ void IoErrors::aim(const IoError& error) {
 std::optional<IoErrors::Hit> IoErrors::hit_of(const FileCall& call, std::string_view name) {
   const std::optional<FileCallClass> calls = class_of(call);
   if (!calls) return std::nullopt;
-  const std::optional<Hit> hit = decide(call, *calls);
+  const std::optional<Hit> hit = decide(call, *calls, sites.note(call, name));
   if (phase_ && seen_.size() < kSeenCallsMax) {
     seen_.push_back({{*phase_, *calls, calls_in_phase_.at(static_cast<std::size_t>(*calls))++},
                      client_calls_,
@@ -96,11 +92,16 @@ std::optional<IoErrors::Hit> IoErrors::hit_of(const FileCall& call, std::string_
   return hit;
 }
 
-std::optional<IoErrors::Hit> IoErrors::decide(const FileCall& call, FileCallClass calls) {
+std::optional<IoErrors::Hit> IoErrors::decide(const FileCall& call, FileCallClass calls,
+                                              std::string_view site) {
   if (!error_) return std::nullopt;
   IoError& error = *error_;
   const auto now = std::chrono::steady_clock::now();
   const bool is_first = !began_;
+  if (is_first && !error.site.empty()) {
+    if (site != error.site) return std::nullopt;
+    error.first = calls;
+  }
   const bool is_spared = error.is_disk_full && !needs_room(call) && !(is_first && error.is_aimed);
   if (error.failures == 0 || is_spared || (began_ && now - *began_ > error.limit))
     return std::nullopt;

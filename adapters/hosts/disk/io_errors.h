@@ -11,6 +11,7 @@
 
 #include "adapters/hosts/disk/file_call.h"
 #include "adapters/hosts/disk/power_cut.h"
+#include "adapters/hosts/disk/site_log.h"
 #include "harness/faults/file_sites.h"
 
 namespace causalcheck {
@@ -31,6 +32,7 @@ struct IoError {
   std::chrono::milliseconds limit{300};
   /// Even on a full disk, `skipped` counts the calls that need no room. Such a call fails with EIO.
   bool is_aimed = false;
+  std::string site{};  // if it has one, the first call to fail is there, and `first` says nothing
 };
 
 /// An error `in_open` more often hits a read, since many stores read their files only then.
@@ -64,8 +66,11 @@ class IoErrors {
   /// Ends the list.
   [[nodiscard]] std::vector<SeenFileCall> take_seen();
 
+  SiteLog sites{};  // of a node's calls that can fail
+
  private:
-  [[nodiscard]] std::optional<Hit> decide(const FileCall& call, FileCallClass calls);
+  [[nodiscard]] std::optional<Hit> decide(const FileCall& call, FileCallClass calls,
+                                          std::string_view site);
   void note(std::string text);
 
   std::optional<IoError> error_{};

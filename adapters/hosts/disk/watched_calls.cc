@@ -467,12 +467,12 @@ bool WatchedCalls::admit(const FileCall& call, const std::string& target,
   processes.remember(call.thread);
   ++calls;
   if (is_frozen) return false;
-  const auto text = [&] {
-    return fmt::format("{} {} {}", call.name, call.kind == Kind::kRename ? "to" : "of", target);
-  };
+  const std::string site = sites_of_kills.note(call, target);
+  const auto text = [&] { return call_name(call) + ' ' + target; };
   if (observer) observer(*disk, text(), tearable);
   const bool tears = tearable != nullptr && (awaits_synchronous_write || (point && point->tears));
-  if (!(tears && awaits_synchronous_write) && !reaches_point(call, tears ? 2 : 1)) return true;
+  if (!(tears && awaits_synchronous_write) && !reaches_point(call, site, tears ? 2 : 1))
+    return true;
   if (tears)
     held_write = held_write_of(TracedThread(call.thread).path_of(call.file), tearable->write);
   is_frozen = true;
@@ -484,8 +484,9 @@ bool WatchedCalls::admit(const FileCall& call, const std::string& target,
   return false;
 }
 
-bool WatchedCalls::reaches_point(const FileCall& call, std::uint32_t counts_as) {
-  if (!point) return false;
+bool WatchedCalls::reaches_point(const FileCall& call, std::string_view site,
+                                 std::uint32_t counts_as) {
+  if (!point || (!point->site.empty() && site != point->site)) return false;
   if (call.kind == Kind::kRename || call.kind == Kind::kRemove) point->from_rename = false;
   if (call.kind == Kind::kOpen || call.kind == Kind::kCreate || call.kind == Kind::kResize ||
       call.kind == Kind::kTruncatePath)

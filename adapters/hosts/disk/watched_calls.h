@@ -70,6 +70,7 @@ class WatchedCalls {
   BootState boot{};
   std::uint64_t calls = 0;
   std::uint64_t writes = 0;
+  SiteLog sites_of_kills{};
   std::optional<KillPoint> point{};
   std::function<void()> kill{};
   std::optional<std::string> held_call{};
@@ -118,7 +119,8 @@ class WatchedCalls {
   [[nodiscard]] bool delays(const FileCall& call);
   [[nodiscard]] bool admit(const FileCall& call, const std::string& target,
                            const DiskModel::Tearable* tearable = nullptr);
-  [[nodiscard]] bool reaches_point(const FileCall& call, std::uint32_t counts_as);
+  [[nodiscard]] bool reaches_point(const FileCall& call, std::string_view site,
+                                   std::uint32_t counts_as);
 
   WriteBackErrors write_backs_{};
   // They end first.

@@ -138,6 +138,27 @@ std::vector<SeenFileCall> WatchedFolder::take_seen_calls() {
   return impl_->errors.take_seen();
 }
 
+void WatchedFolder::enter_phase(std::string_view phase) {
+  const std::lock_guard lock(impl_->mutex);
+  impl_->sites_of_kills.enter(phase);
+  impl_->errors.sites.enter(phase);
+}
+
+SiteLog::Counts WatchedFolder::sites_of(FaultKind kind) const {
+  const std::lock_guard lock(impl_->mutex);
+  return (kind == FaultKind::kIoError ? impl_->errors.sites : impl_->sites_of_kills).counts();
+}
+
+std::uint64_t WatchedFolder::calls_at_sites() const {
+  const std::lock_guard lock(impl_->mutex);
+  return impl_->sites_of_kills.calls() + impl_->errors.sites.calls();
+}
+
+void WatchedFolder::forget_sites() {
+  const std::lock_guard lock(impl_->mutex);
+  impl_->sites_of_kills = impl_->errors.sites = {};
+}
+
 void WatchedFolder::observe(Observer observer) {
   const std::lock_guard lock(impl_->mutex);
   impl_->observer = std::move(observer);
@@ -205,7 +226,7 @@ bool WatchedFolder::has_refused_async_io() const {
 
 void WatchedFolder::aim(KillPoint point, std::function<void()> kill) {
   const std::lock_guard lock(impl_->mutex);
-  impl_->point = point;
+  impl_->point = std::move(point);
   impl_->kill = std::move(kill);
 }
 

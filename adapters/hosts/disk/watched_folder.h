@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "adapters/hosts/disk/disk_model.h"
@@ -15,6 +16,7 @@
 #include "adapters/hosts/disk/power_cut.h"
 #include "checker/datum.h"
 #include "harness/support/result.h"
+#include "harness/workload/plan/fault_kind.h"
 
 namespace causalcheck {
 
@@ -27,6 +29,7 @@ struct KillPoint {
   /// A synchronous write counts as two calls, a write and its sync, and the kill falls inside it.
   bool tears = false;
   bool from_creation = false;  // they are counted from the next creation or truncation
+  std::string site{};          // if it has one, only the calls there are counted
 };
 
 /// SIGSTOP, SIGCONT, SIGTERM or SIGKILL, which CausalCheck itself sends to a store.
@@ -105,6 +108,13 @@ class WatchedFolder {
   /// As in IoErrors.
   void begin_phase(std::optional<FilePhase> phase);
   [[nodiscard]] std::vector<SeenFileCall> take_seen_calls();
+
+  /// As in SiteLog, for a node of a cluster.
+  void enter_phase(std::string_view phase);
+  /// The sites at which a fault of this kind can strike, since the last `forget_sites`.
+  [[nodiscard]] SiteLog::Counts sites_of(FaultKind kind) const;
+  [[nodiscard]] std::uint64_t calls_at_sites() const;
+  void forget_sites();
 
   /// It gets the model, and the call that is about to run: "fsync of 3.log". The write may be null.
   using Observer = std::function<void(DiskModel&, const std::string&, const DiskModel::Tearable*)>;

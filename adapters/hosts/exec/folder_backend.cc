@@ -64,8 +64,9 @@ FolderBackend::FolderBackend(std::unique_ptr<ExecChannel> own_channel, const Exe
                    [](const std::function<void()>& start) { start(); }),
       can_take_turns_(own_hello.can_take_turns),
       old_version_(old_version_command()),
-      traits_{own_hello.sessions.methods.contains(Method::kMaintain), own_hello.detects_corruption,
-              !old_version_.empty(), is_self_contained},
+      traits_{own_hello.sessions.methods.contains(Method::kMaintain),
+              own_hello.detects_corruption || !checked_files().empty(), !old_version_.empty(),
+              is_self_contained, !checked_files().empty()},
       remounts_(own_hello.remounts) {
   if (own_hello.closes) api().reopen_by([this] { return reopen_cleanly(); });
 }

@@ -8,6 +8,13 @@
 
 namespace causalcheck {
 
+FolderDamage::FolderDamage(ExecChannel& process, const ExecHello& hello,
+                           std::unique_ptr<WatchedFolder> folder, const ExecChannel::Launch& launch)
+    : FolderCuts(process, hello, std::move(folder), launch) {
+  for (const Datum& pattern : hello.api["contract"]["detects_corruption"].items())
+    checked_files_.push_back(pattern.text());
+}
+
 void FolderDamage::begin_damage(FaultSet faults) {
   has_io_errors_ = faults.contains(FaultKind::kIoError);
   aftermath_ = {};
@@ -136,7 +143,7 @@ Result<void> FolderDamage::corrupt(Runtime& runtime) {
     if (!intact_) intact_ = folder.image();
     LeftFolder left{cleanly ? "closed, and " : "killed, and ", intact_.value_or(FolderImage())};
     const std::string damage =
-        damage_file(choices_of(runtime), kDataName + std::string("/"), left.image);
+        damage_file(choices_of(runtime), kDataName + std::string("/"), checked_files_, left.image);
     left.text += damage.empty() ? "no file had data to damage" : damage;
     left = take_forced().value_or(left);
     describe_cut(left.text);

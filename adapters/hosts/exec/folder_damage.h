@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -19,7 +20,11 @@ class FolderDamage : public FolderCuts, protected DiskFaults {
   [[nodiscard]] DiskFaults* disk_faults() override { return this; }
 
  protected:
-  using FolderCuts::FolderCuts;
+  FolderDamage(ExecChannel& process, const ExecHello& hello, std::unique_ptr<WatchedFolder> folder,
+               const ExecChannel::Launch& launch);
+
+  /// The patterns of the contract's `detects_corruption`.
+  [[nodiscard]] const std::vector<std::string>& checked_files() const { return checked_files_; }
 
   /// Before the first process of a run with these faults.
   void begin_damage(FaultSet faults);
@@ -62,6 +67,7 @@ class FolderDamage : public FolderCuts, protected DiskFaults {
   [[nodiscard]] Result<void> stop_for(const Aftermath& aftermath);
   [[nodiscard]] Result<void> undo_damage();
 
+  std::vector<std::string> checked_files_{};
   bool has_io_errors_ = false;  // in this run, like the rest
   std::mutex aftermath_mutex_{};
   Aftermath aftermath_{};                // guarded by `aftermath_mutex_`

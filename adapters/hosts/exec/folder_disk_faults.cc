@@ -83,7 +83,7 @@ std::vector<ImageCase> FolderBackend::finish_recording() {
   if (!has_whole_recording_) return {};
   bool is_sound = !why_down() && !folder.interruption();
   folder.with_model([&](DiskModel& disk) {
-    recorder_->add_corruptions(disk.current());
+    recorder_->add_corruptions(disk.current(), checked_files());
     is_sound = is_sound && disk.blind_spot().empty();
   });
   return is_sound ? recorder_->cases() : std::vector<ImageCase>();

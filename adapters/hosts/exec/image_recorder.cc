@@ -87,14 +87,15 @@ void ImageRecorder::add_cuts(DiskModel& disk, std::optional<std::uint32_t> file_
   }
 }
 
-void ImageRecorder::add_corruptions(const FolderImage& intact) {
+void ImageRecorder::add_corruptions(const FolderImage& intact,
+                                    const std::vector<std::string>& patterns) {
   bytes_ = 0;
   for (int i = 0; kinds_.contains(FaultKind::kCorruption) && i < kCorruptionsOfARun; ++i) {
     // Its first choice says that the store is killed, and not closed.
     ImageCase fault{calls_, false, FaultKind::kCorruption, {0}};
     FolderImage damaged = intact;
     const std::string damage =
-        damage_file(choices_for(fault), kDataName + std::string("/"), damaged);
+        damage_file(choices_for(fault), kDataName + std::string("/"), patterns, damaged);
     if (damage.empty() || bytes_ > kImageBytesMax) return;
     add(std::move(fault), "killed, and " + damage, std::move(damaged));
   }

@@ -32,8 +32,8 @@ class ImageRecorder {
   void end_call(DiskModel& disk);
   /// `call` is about to run: "fsync of 3.log". `tearable` is null for most calls.
   void at_file_call(DiskModel& disk, const std::string& call, const DiskModel::Tearable* tearable);
-  /// Damages copies of the folder as the run has left it.
-  void add_corruptions(const FolderImage& intact);
+  /// Damages copies of the folder as the run has left it. `patterns` are those of damage_file.
+  void add_corruptions(const FolderImage& intact, const std::vector<std::string>& patterns);
 
   [[nodiscard]] const std::vector<ImageCase>& cases() const { return cases_; }
   [[nodiscard]] const FolderImage& image(std::size_t number) const { return images_[number]; }

@@ -42,7 +42,8 @@ TurnsBackend::TurnsBackend(ExecChannel& link, std::unique_ptr<ExecChannel> own_c
                            const ExecHello& hello, std::unique_ptr<WatchedFolder> folder)
     : LockStepBackend(link, std::move(own_channel), hello),
       FolderDamage(link, hello, std::move(folder), &launch_at_fixed_addresses),
-      traits_{.detects_corruption = hello.detects_corruption} {}
+      traits_{.detects_corruption = hello.detects_corruption || !checked_files().empty(),
+              .names_checked_files = !checked_files().empty()} {}
 
 BackendDeclaration TurnsBackend::declare() const {
   BackendDeclaration declared = LockStepBackend::declare();

@@ -14,6 +14,8 @@
 #include <string_view>
 #include <vector>
 
+#include "harness/support/files/unwatched_reads.h"
+
 // Signals for a process and its descendants, whatever their process groups. The caller itself is
 // left out. All of it is inline, because the supervisor links no library.
 namespace causalcheck::process_tree {
@@ -22,13 +24,11 @@ namespace causalcheck::process_tree {
 /// standard library's streams report by an exception.
 inline std::string content_of(const std::string& path) {
   std::string text;
-  // O_DSYNC does nothing here but pass the filter of adapters/hosts/disk, whose listener may be
-  // dead.
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_DSYNC);
+  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | kUnwatchedOpen);
   if (file < 0) return text;
   char some[4096];
-  for (ssize_t got = ::read(file, some, sizeof some); got > 0;
-       got = ::read(file, some, sizeof some)) {
+  for (ssize_t got = read_unwatched(file, some, sizeof some); got > 0;
+       got = read_unwatched(file, some, sizeof some)) {
     text.append(some, static_cast<std::size_t>(got));
   }
   ::close(file);
@@ -43,8 +43,13 @@ struct Status {
 /// Each process or thread with an entry in `folder`, which is /proc or some /proc/PID/task.
 inline std::map<pid_t, Status> statuses_in(const std::string& folder) {
   std::map<pid_t, Status> found;
-  DIR* const entries = ::opendir(folder.c_str());
-  if (entries == nullptr) return found;
+  const int file = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC | kUnwatchedOpen);
+  if (file < 0) return found;
+  DIR* const entries = ::fdopendir(file);
+  if (entries == nullptr) {
+    ::close(file);
+    return found;
+  }
   for (const dirent* entry = ::readdir(entries); entry != nullptr; entry = ::readdir(entries)) {
     const auto pid = static_cast<pid_t>(std::strtol(entry->d_name, nullptr, 10));
     if (pid <= 0) continue;

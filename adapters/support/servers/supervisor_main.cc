@@ -411,13 +411,13 @@ void serve(Supervisor& supervisor, int signals) {
     if (::poll(waiting, 2, -1) < 0 && errno != EINTR) return;
     if (waiting[1].revents != 0) {
       signalfd_siginfo signal{};
-      if (::read(signals, &signal, sizeof signal) != sizeof signal) return;
+      if (causalcheck::read_unwatched(signals, &signal, sizeof signal) != sizeof signal) return;
       if (signal.ssi_signo != SIGCHLD) return;
     }
     supervisor.reap();
     if (waiting[0].revents == 0) continue;
     char bytes[4096];
-    const ssize_t got = ::read(kControl, bytes, sizeof bytes);
+    const ssize_t got = causalcheck::read_unwatched(kControl, bytes, sizeof bytes);
     if (got < 0 && errno == EINTR) continue;
     if (got <= 0) return;
     pending.append(bytes, static_cast<std::size_t>(got));

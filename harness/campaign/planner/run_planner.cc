@@ -9,6 +9,7 @@
 #include "harness/campaign/evidence.h"
 #include "harness/campaign/unknown_reason.h"
 #include "harness/support/text/words.h"
+#include "harness/workload/disk/site_ledger.h"
 
 namespace causalcheck {
 namespace {
@@ -18,6 +19,7 @@ using PlannedAction = RunPlanner::Step::Action;
 // Looking costs as much as a fast run, so after so many runs the intervals grow.
 constexpr std::uint64_t kRunsBetweenLooks = 16;
 constexpr int kKindsAtScale = 3;
+constexpr std::uint64_t kSeedsPerSweepOfNodes = 8;
 constexpr Time kTimeOfAnySeed = std::chrono::seconds(2);
 
 }  // namespace
@@ -55,11 +57,11 @@ RunPlanner::Step RunPlanner::next(std::uint32_t number, const PlannedWorker& wor
   Step step{PlannedAction::kOutOfTime};
   if (!is_out_of_time) {
     step = plan_step(number, worker, phase(has_seeds), summary);
-  } else if (has_seeds && !has_ordinary_run_) {
+  } else if (has_seeds && ordinary_seeds_ == 0) {
     step = {PlannedAction::kNextSeed};
   }
   has_begun_ = true;
-  if (step.action == PlannedAction::kNextSeed) has_ordinary_run_ = true;
+  if (step.action == PlannedAction::kNextSeed) ++ordinary_seeds_;
   if (worker.pace == nullptr) return step;
   // Long scripts wait during the first runs, and while short ones make up the minimum of runs.
   const bool prefers_short = step.kind && is_short_script(*step.kind) &&
@@ -85,9 +87,31 @@ RunPlanner::Step RunPlanner::plan_step(std::uint32_t number, const PlannedWorker
       return {PlannedAction::kTargetedRun,
               targeted_seed(target, turn, options_.first_seed + options_.shard)};
     }
+    if (evidence.can_hold && worker.deck != nullptr && worker.deck->sweeps_nodes() &&
+        is_sweep_of_nodes_due(phase)) {
+      const Target sweep{KindOfRun::kSweep};
+      return {PlannedAction::kTargetedRun,
+              targeted_seed(sweep, sweeps_of_nodes_++, options_.first_seed + options_.shard),
+              sweep.kind};
+    }
   }
   if (phase == BudgetPhase::kAfterSeeds) return {};
-  return choose_seed(job, worker.deck, phase == BudgetPhase::kOvertime, evidence, summary);
+  const Step step =
+      choose_seed(job, worker.deck, phase == BudgetPhase::kOvertime, evidence, summary);
+  if (step.action != PlannedAction::kEnd || !evidence.can_hold || !options_.plans_evidence ||
+      worker.sites == nullptr)
+    return step;
+  for (const std::uint64_t seed : worker.sites->seeds_that_owe()) {
+    if (job.resumed.insert(seed).second) return {PlannedAction::kTargetedRun, seed};
+  }
+  return step;
+}
+
+bool RunPlanner::is_sweep_of_nodes_due(BudgetPhase phase) const {
+  if (phase == BudgetPhase::kEarly) return false;
+  const std::uint64_t earned =
+      phase == BudgetPhase::kOvertime ? 0 : ordinary_seeds_ / kSeedsPerSweepOfNodes;
+  return sweeps_of_nodes_ < std::max<std::uint64_t>(earned, options_.runs ? 0 : 1);
 }
 
 RunPlanner::Evidence RunPlanner::look_at_evidence(Job& job, const PlannedWorker& worker,
@@ -121,7 +145,7 @@ RunPlanner::Evidence RunPlanner::look_at_evidence(Job& job, const PlannedWorker&
 
 RunPlanner::Step RunPlanner::choose_seed(Job& job, const KindDeck* deck, bool is_over,
                                          const Evidence& evidence, const CampaignSummary& summary) {
-  const bool goes_on = !is_over || evidence.wants_seeds || !has_ordinary_run_;
+  const bool goes_on = !is_over || evidence.wants_seeds || ordinary_seeds_ == 0;
   const bool may_leave_out_seeds =
       options_.time && !options_.runs && options_.plan.long_faults.one_in == 0;
   if (!may_leave_out_seeds || deck == nullptr || deck->cards().empty())
@@ -142,12 +166,18 @@ RunPlanner::Step RunPlanner::choose_seed(Job& job, const KindDeck* deck, bool is
 // A soak run or a sweep of errors takes as long as it is given, so it gets what its kind will soon
 // be behind. Early in a campaign, a longer one would delay what short runs find at once.
 std::optional<Time> RunPlanner::time_of_seed(const Step& step) {
-  if (!options_.time || step.action != PlannedAction::kNextSeed) return std::nullopt;
+  if (!options_.time) return std::nullopt;
+  // A sweep of nodes takes half as long as the ordinary seeds before it.
+  if (step.action != PlannedAction::kNextSeed) {
+    if (step.kind != KindOfRun::kSweep) return std::nullopt;
+    return (clock_.work() - time_in_trials()) / static_cast<int>(ordinary_seeds_ + 1) *
+           static_cast<int>(std::min(ordinary_seeds_.load(), kSeedsPerSweepOfNodes)) / 2;
+  }
   const Time work = clock_.work() - time_in_trials();
   Time time = *options_.time - work;
   if (step.kind && is_at_scale(*step.kind) && options_.max_time)
     time = (*options_.max_time - clock_.elapsed()) / kKindsAtScale;
-  if (step.kind == KindOfRun::kLife || step.kind == KindOfRun::kErrorSweep) {
+  if (step.kind == KindOfRun::kLife || step.kind == KindOfRun::kSweep) {
     const Time soon = std::min(2 * (work + kTimeOfAnySeed), *options_.time);
     const std::lock_guard lock(mutex_);
     time = shares_->lack_of(*step.kind, soon * options_.jobs) / options_.jobs;

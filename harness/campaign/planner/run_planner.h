@@ -5,6 +5,7 @@
 #include <map>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -15,11 +16,14 @@
 
 namespace causalcheck {
 
+class SiteLedger;
+
 /// What the planner has to know of the worker of a job.
 struct PlannedWorker {
   TargetSupport targets = TargetSupport::kNone;
-  const KindDeck* deck = nullptr;  // null if its runs have no kinds, or they are not known yet
-  JobPace* pace = nullptr;         // null if its runs cannot be shortened
+  const KindDeck* deck = nullptr;     // null if its runs have no kinds, or they are not known yet
+  JobPace* pace = nullptr;            // null if its runs cannot be shortened
+  const SiteLedger* sites = nullptr;  // null if it aims no faults at sites
 };
 
 /// Decides what each job of a campaign runs next, and when the campaign is over. Thread-safe.
@@ -32,6 +36,9 @@ struct PlannedWorker {
 /// until it meets one of that kind. A default budget goes on until each kind has had its share.
 /// Counted runs take every seed, so that they repeat. So do runs with long faults, whose kinds and
 /// targets take turns from seed to seed.
+///
+/// At last, a default budget gives the seeds of surveys their turn again, for the sites that they
+/// owe.
 class RunPlanner {
  public:
   struct Step {
@@ -64,7 +71,8 @@ class RunPlanner {
     CampaignSummary summary{};    // as last seen; needs `mutex_`
     std::uint64_t next_look = 0;  // the number of its runs at which it looks at the evidence again
     bool follows_target = false;
-    std::optional<KindOfRun> kind{};  // of its current seed, if the planner has chosen that
+    std::optional<KindOfRun> kind{};    // of its current seed, if the planner has chosen that
+    std::set<std::uint64_t> resumed{};  // the seeds of surveys
   };
   struct Evidence {
     std::optional<Target> target{};
@@ -82,13 +90,15 @@ class RunPlanner {
                                           const CampaignSummary& summary);
   [[nodiscard]] Step choose_seed(Job& job, const KindDeck* deck, bool is_over,
                                  const Evidence& evidence, const CampaignSummary& summary);
+  [[nodiscard]] bool is_sweep_of_nodes_due(BudgetPhase phase) const;
   [[nodiscard]] std::optional<Time> time_of_seed(const Step& step);
 
   const CampaignOptions& options_;
   const WorkClock& clock_;
   const bool is_guided_;
   std::atomic<bool> has_begun_{false};
-  std::atomic<bool> has_ordinary_run_{false};
+  std::atomic<std::uint64_t> ordinary_seeds_{0};
+  std::atomic<std::uint64_t> sweeps_of_nodes_{0};
   std::atomic<Time> time_in_trials_{};
   std::map<std::string, Time> earlier_{};
   std::mutex mutex_{};

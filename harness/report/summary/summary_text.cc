@@ -43,12 +43,25 @@ void add_untested_failovers(const CampaignSummary& summary, FaultSet asked,
   all.push_back({"failovers", std::string("failovers: ") + why});
 }
 
-std::vector<std::string> sites_without_error(const Coverage& coverage) {
+std::vector<std::string> sites_not_hit(const std::map<std::string, std::uint64_t>& hits_at_site) {
   std::vector<std::string> sites;
-  for (const auto& [site, errors] : coverage.errors_at_site) {
-    if (errors == 0) sites.push_back(site);
+  for (const auto& [site, hits] : hits_at_site) {
+    if (hits == 0) sites.push_back(visible(site));
   }
   return sites;
+}
+
+void add_untested_sites(const Coverage& coverage, std::vector<Untested>& all) {
+  constexpr std::size_t kSitesNamedMax = 3;
+  for (const auto& [fault, hits] : coverage.faults_at_site) {
+    std::vector<std::string> sites = sites_not_hit(hits);
+    const std::size_t count = sites.size();
+    if (count == 0) continue;
+    sites.resize(std::min(count, kSitesNamedMax));
+    all.push_back({"sites", fmt::format("{} at {}{} \"{}\"", fault, counted(count, "site"),
+                                        count > sites.size() ? ", such as" : ":",
+                                        fmt::join(sites, "\", \""))});
+  }
 }
 
 void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& all) {
@@ -97,10 +110,11 @@ void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& 
       !(asked | unsupported).contains(FaultKind::kIoError)) {
     all.push_back({"io-errors", "I/O errors: no file call failed; add io-error to the faults"});
   }
-  if (const auto sites = sites_without_error(summary.coverage); !sites.empty()) {
-    all.push_back({"error-sites", fmt::format("I/O errors at {}, such as {}; increase --time",
-                                              counted(sites.size(), "site"), visible(sites[0]))});
+  if (summary.reach.damages_some_files && asked.contains(FaultKind::kCorruption)) {
+    all.push_back({"unchecked-files",
+                   "damage to files that the contract's detects_corruption does not name"});
   }
+  add_untested_sites(summary.coverage, all);
   add_untested_failovers(summary, asked, all);
   std::vector<std::string> unreached;
   for (const auto& [target, count] : summary.long_faults.targets) {
@@ -261,13 +275,12 @@ std::string crash_lines(const CampaignSummary& summary) {
   const auto line = [](const char* label, const std::vector<std::string>& counts) {
     return counts.empty() ? "" : fmt::format("  {:<20} {}\n", label, listed(counts));
   };
-  std::vector<std::string> errors;
-  if (const std::size_t sites = summary.coverage.errors_at_site.size(); sites > 0) {
-    errors.push_back(fmt::format("at {} of the {} of file calls that were seen",
-                                 grouped(sites - sites_without_error(summary.coverage).size()),
-                                 counted(sites, "site")));
+  std::vector<std::string> sites;
+  for (const auto& [fault, hits] : summary.coverage.faults_at_site) {
+    sites.push_back(fmt::format("{} of {} by {}", grouped(hits.size() - sites_not_hit(hits).size()),
+                                grouped(hits.size()), fault));
   }
-  return line("crashes", crashes) + line("folders opened", images) + line("I/O errors", errors);
+  return line("crashes", crashes) + line("folders opened", images) + line("sites hit", sites);
 }
 
 std::string checked_lines(const CampaignSummary& summary) {

@@ -10,8 +10,7 @@
 namespace causalcheck {
 namespace {
 
-// One call fails whole, and a sync drops its data. A store that overlooks an error would be saved
-// by a second one.
+// The draws for SiteLedger::Turn::is_plain.
 constexpr std::array kPlainError{0U, 0U, 0U, 1U};
 constexpr std::size_t kDrawsOfAnError = 16;
 
@@ -29,6 +28,7 @@ CallScript ErrorSweep::begin(ImageScript script, std::uint64_t seed, bool loses_
   loses_power_ = loses_power;
   aimed_.reset();
   sites_.clear();
+  calls_at_sites_.clear();
   survey_.clear();
   const auto sync = std::ranges::find_if(script_.calls, [](const ScriptEntry& entry) {
     return entry.invocation.verb == ApiVerb::kSync;
@@ -74,7 +74,7 @@ std::string ErrorSweep::site_of(const SeenFileCall& call, std::size_t entry) con
   const std::string phase = call.aim.phase == FilePhase::kCall
                                 ? survey_[entry].invocation.method()
                                 : kPhases.at(static_cast<std::size_t>(call.aim.phase));
-  return phase + ": " + call.name + ' ' + kind_of_file(call.file.substr(call.file.rfind('/') + 1));
+  return site_name(phase, call.name, call.file);
 }
 
 void ErrorSweep::note_run(const std::vector<SeenFileCall>& seen) {
@@ -82,45 +82,42 @@ void ErrorSweep::note_run(const std::vector<SeenFileCall>& seen) {
     // Background work may have moved the error. In a later call, that is no longer the survey's.
     const auto failed = std::ranges::find_if(seen, &SeenFileCall::has_failed);
     if (failed == seen.end() || entry_of(*failed) != aimed_->entry) return;
-    ++news_[site_of(*failed, aimed_->entry)];
+    const SiteLedger::Site site{.name = site_of(*failed, aimed_->entry)};
+    if (!calls_at_sites_.contains(site)) return;
+    ledger_.note_hit(site);
+    ++news_[site.name];
     return;
   }
   sites_.clear();
+  calls_at_sites_.clear();
   for (const SeenFileCall& call : seen) {
     const std::optional<std::size_t> entry = entry_of(call);
     if (!entry) continue;
     const std::string site = site_of(call, *entry);
     sites_[site].push_back({*entry, call.aim});
-    if (tries_.try_emplace(site).second) news_.try_emplace(site);
+    ++calls_at_sites_[{.name = site}];
+    news_.try_emplace(site);
   }
+  ledger_.add_survey(seed_, calls_at_sites_);
 }
 
 std::optional<CallScript> ErrorSweep::next() {
-  std::uint32_t fewest = UINT32_MAX;
-  std::vector<std::string> due;
-  for (const auto& [site, occurrences] : sites_) {
-    if (tries_[site] < fewest) due.clear();
-    fewest = std::min(fewest, tries_[site]);
-    if (tries_[site] == fewest) due.push_back(site);
-  }
-  if (due.empty()) return std::nullopt;
-  // Parallel jobs have other seeds, and so begin with other sites.
-  ShapeDraws draws(seed_ = split_mix(seed_));
-  const std::string& site = draws.pick(due);
-  const std::uint32_t tries = tries_[site]++;
-  const std::vector<Occurrence>& all = sites_[site];
-  aimed_ = tries % 4 == 0 ? all.back() : tries % 4 == 1 ? all.front() : draws.pick(all);
-  return with_error(*aimed_, tries, draws);
+  ShapeDraws draws(split_mix(seed_) + ++runs_);
+  const std::vector<SiteLedger::Turn> turns = ledger_.take_turns(calls_at_sites_, 1, draws);
+  if (turns.empty()) return std::nullopt;
+  const SiteLedger::Turn& turn = turns.front();
+  aimed_ = sites_.at(turn.site.name).at(turn.call);
+  return with_error(*aimed_, turn, draws);
 }
 
-CallScript ErrorSweep::with_error(const Occurrence& at, std::uint32_t tries,
+CallScript ErrorSweep::with_error(const Occurrence& at, const SiteLedger::Turn& turn,
                                   ShapeDraws& draws) const {
   CallScript script = survey_;
   ScriptEntry& entry = script[at.entry];
   entry.faults = {{FaultKind::kIoError}};
   entry.draws = draws_to_aim(at.aim);
-  if (tries % 2 == 0) entry.draws.insert(entry.draws.end(), kPlainError.begin(), kPlainError.end());
-  while (tries > 0 && entry.draws.size() < kDrawsOfAnError)
+  if (turn.is_plain) entry.draws.insert(entry.draws.end(), kPlainError.begin(), kPlainError.end());
+  while ((!turn.is_plain || turn.tries > 1) && entry.draws.size() < kDrawsOfAnError)
     entry.draws.push_back(draws.below(1U << 20U));
   // Later writes can hide a loss, and they can cause one.
   const std::size_t calls_end = 1 + script_.calls.size();
@@ -135,12 +132,6 @@ CallScript ErrorSweep::with_error(const Occurrence& at, std::uint32_t tries,
     script.push_back({.kind = ScriptEntry::Kind::kFault, .faults = {{FaultKind::kPowerLoss}}});
   script.insert(script.end(), script_.reads.begin(), script_.reads.end());
   return script;
-}
-
-std::uint32_t ErrorSweep::fewest_tries() const {
-  const auto least =
-      std::ranges::min_element(tries_, {}, [](const auto& one) { return one.second; });
-  return least == tries_.end() ? 0 : least->second;
 }
 
 std::map<std::string, std::uint64_t> ErrorSweep::take_news() { return std::exchange(news_, {}); }

@@ -183,10 +183,10 @@ bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
   if (has_broken && !suspect_refusal_.empty()) known_refusals_.insert(suspect_refusal_);
   stage_ = Stage::kDone;
   tour_.reset();
+  resumes_sweep_ = false;
   using enum KindOfRun;
   const std::optional<KindOfRun> kind = kind_of(plan);
-  if (kind != kCrashImages && kind != kIoErrors && kind != kErrorSweep && kind != kLife)
-    return false;
+  if (kind != kCrashImages && kind != kIoErrors && kind != kSweep && kind != kLife) return false;
   choose_menu(options, plan);
   kinds_ = faults_of(options.faults) & kWithImages;
   if (kind == kCrashImages) {
@@ -195,7 +195,7 @@ bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
     plan.kind.clear();
     return false;
   }
-  if (kind == kErrorSweep && begin_sweep(plan)) return true;
+  if (kind == kSweep && begin_sweep(plan)) return true;
   if (kind != kLife) {
     plan.kind = to_string(kIoErrors);
     draw_script(faults_of(options.faults) & (kCuts | FaultSet{FaultKind::kIoError}), plan);
@@ -330,8 +330,9 @@ bool FolderPlanner::begin_tour(Plan& plan) {
 
 bool FolderPlanner::has_room_for_sweep() const {
   if (budget_ == Budget::kTime) return swept_for_ < kSweepTime && !pace_.is_seed_over();
-  return sweep_.fewest_tries() < kTriesOfASite &&
-         (budget_ == Budget::kCount ? sweep_runs_ == 0 : swept_for_ < 4 * kSweepTime);
+  if (sites_.fewest_tries() >= kTriesOfASite) return false;
+  if (budget_ == Budget::kCount) return sweep_runs_ == 0;
+  return swept_for_ < 4 * kSweepTime || sweep_.owes_runs();
 }
 
 bool FolderPlanner::begin_sweep(Plan& plan) {
@@ -340,6 +341,7 @@ bool FolderPlanner::begin_sweep(Plan& plan) {
   if (is_plain() || !has_room_for_sweep()) return false;
   ShapeDraws draws(split_mix(plan.seed) + 13);
   stage_ = Stage::kSweeps;
+  resumes_sweep_ = budget_ == Budget::kTime && sites_.seeds_that_owe().contains(plan.seed);
   if (!draw_image_script(plan, draw_length(draws), draws)) {
     stage_ = Stage::kDone;
     return false;
@@ -352,7 +354,9 @@ bool FolderPlanner::begin_sweep(Plan& plan) {
 }
 
 bool FolderPlanner::go_on_with_sweep(Plan& plan) {
-  if (sweep_runs_ >= kRunsOfASurvey && !has_room_for_sweep()) return false;
+  const bool goes_on =
+      resumes_sweep_ ? sweep_.owes_runs() : sweep_runs_ < kRunsOfASurvey || has_room_for_sweep();
+  if (!goes_on) return false;
   std::optional<CallScript> script = sweep_.next();
   if (!script) return false;
   ++sweep_runs_;
@@ -509,7 +513,8 @@ void FolderPlanner::add_power_losses_after_kills(const std::vector<std::size_t>&
 }
 
 void FolderPlanner::add_news(FaultTallies& tallies, Coverage& coverage) {
-  for (const auto& [site, errors] : sweep_.take_news()) coverage.errors_at_site[site] += errors;
+  for (const auto& [site, errors] : sweep_.take_news())
+    coverage.faults_at_site[std::string(to_string(FaultKind::kIoError))][site] += errors;
   for (std::size_t i = 0; i < tallies.size(); ++i) {
     tallies[i].images += std::exchange(news_[i].images, 0);
   }

@@ -52,9 +52,11 @@ class FolderPlanner {
     KnownCauses* causes = nullptr;  // null unless failures are told apart
   };
 
-  /// `disk` outlives this object.
-  FolderPlanner(DiskFaults& disk, bool has_deletes, Budget budget, Pace pace, Table table)
+  /// `disk` and `sites` outlive this object.
+  FolderPlanner(DiskFaults& disk, SiteLedger& sites, bool has_deletes, Budget budget, Pace pace,
+                Table table)
       : disk_(disk),
+        sites_(sites),
         has_deletes_(has_deletes),
         budget_(budget),
         pace_(std::move(pace)),
@@ -79,8 +81,11 @@ class FolderPlanner {
                                     const std::function<bool()>& is_stopped);
   /// So many images are read even if they take longer than their share of the time.
   void require_images(std::uint64_t count) { images_required_ = count; }
-  /// During `go_on`: whether some of those, or the images of a tour, are still to be read.
-  [[nodiscard]] bool owes_images() const { return lacks_images() || tour_ || next_tour(); }
+  /// During `go_on`: whether some of those or the images of a tour are still to be read, or the
+  /// seed has come back for the sites that it owes.
+  [[nodiscard]] bool owes_work() const {
+    return resumes_sweep_ || lacks_images() || tour_ || next_tour();
+  }
   /// Adds the images that were read and the sites that got errors since the last call.
   void add_news(FaultTallies& tallies, Coverage& coverage);
 
@@ -124,6 +129,7 @@ class FolderPlanner {
   [[nodiscard]] bool go_on_with_sweep(Plan& plan);
 
   DiskFaults& disk_;
+  SiteLedger& sites_;
   const bool has_deletes_;
   const Budget budget_;
   const Pace pace_;
@@ -150,7 +156,8 @@ class FolderPlanner {
   /// Those of suspects that broke their runs. They would hide every other image of later runs.
   std::set<std::string> known_refusals_{};
   FaultTallies news_{};
-  ErrorSweep sweep_{};
+  ErrorSweep sweep_{sites_};
+  bool resumes_sweep_ = false;
   Time swept_for_{};              // in the runs of this seed
   std::uint32_t sweep_runs_ = 0;  // of this seed, after the survey
 };

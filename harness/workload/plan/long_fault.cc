@@ -204,6 +204,12 @@ void draw_one_long_fault(const LongFaultOptions& options, std::uint64_t block, P
   fault.recovery_ms = options.failover_ms;
 }
 
+bool names_site_or_none(const FileAim& aim) {
+  if (aim.phase.empty() || aim.call.empty()) return aim.phase == aim.call;
+  return aim.phase == kServingPhase || aim.phase == kRecoveryPhase || aim.phase == kShutdownPhase ||
+         invocation_of(aim.phase).value_or(Invocation{}).verb == ApiVerb::kMaintain;
+}
+
 }  // namespace
 
 std::vector<LongFault::Target> long_fault_targets(FaultKind kind, bool cuts_links, bool stops_all,
@@ -306,8 +312,15 @@ Attempt<void> validate(const LongFault& fault) {
   if (fault.overlaps && !kKills.contains(*kind)) {
     return Refusal::because("only a crash or a power-loss overlaps the long fault before it");
   }
-  if (fault.aim && !can_be_aimed(fault)) {
-    return Refusal::because("only a crash or a power-loss that overlaps no other fault has an aim");
+  if (fault.aim && !can_be_aimed(fault) && !(has_site(fault) && *kind == FaultKind::kIoError)) {
+    return Refusal::because(
+        "only a crash or a power-loss that overlaps no other fault has an aim, or an io-error "
+        "whose aim has a phase");
+  }
+  if (fault.aim && !names_site_or_none(*fault.aim)) {
+    return Refusal::because(
+        "an aim has both a phase and a call, or neither; the phase is serving, recovery, shutdown "
+        "or a way of maintain");
   }
   if (std::max(fault.length_ms, fault.recovery_ms) > kLongFaultMaxMs) {
     return Refusal::because(

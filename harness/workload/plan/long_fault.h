@@ -16,8 +16,19 @@ namespace causalcheck {
 inline constexpr std::array<std::string_view, 7> kLongFaultTargets{
     "leader", "follower", "minority", "one-way", "bridge", "all", "same"};
 
-/// Those of KillAim::From.
-inline constexpr std::array<std::string_view, 3> kKillAimStarts{"trigger", "creation", "rename"};
+/// Those of FileAim::From.
+inline constexpr std::array<std::string_view, 3> kFileAimStarts{"trigger", "creation", "rename"};
+
+/// A campaign that has one of these watches the file calls of its nodes.
+inline constexpr FaultSet kWatchedLongFaults{FaultKind::kPowerLoss, FaultKind::kIoError,
+                                             FaultKind::kSlowDisk};
+
+/// The phases of a node's file calls. Each way of `maintain` is one too, under its own name.
+inline constexpr std::string_view kServingPhase = "serving";
+inline constexpr std::string_view kRecoveryPhase = "recovery";
+inline constexpr std::string_view kShutdownPhase = "shutdown";
+/// As FileAim::call, it stands for the moment after the last call of the phase.
+inline constexpr std::string_view kEndOfPhase = "end";
 
 /// The targets that a sequence gives to faults of `kind`, in the order of their turns.
 [[nodiscard]] std::vector<LongFault::Target> long_fault_targets(FaultKind kind, bool cuts_links,
@@ -42,8 +53,11 @@ void draw_long_faults(const PlanOptions& options, Plan& plan);
 
 /// Whether the next fault may begin while `fault` is in effect.
 [[nodiscard]] bool can_be_overlapped(const LongFault& fault);
-/// Whether it may have a KillAim.
+/// Whether it may have a FileAim that names no site.
 [[nodiscard]] bool can_be_aimed(const LongFault& fault);
+[[nodiscard]] inline bool has_site(const LongFault& fault) {
+  return fault.aim && !fault.aim->phase.empty();
+}
 
 /// Errors: a kind that no node can undergo, a target that does not fit it, a time out of range.
 [[nodiscard]] Attempt<void> validate(const LongFault& fault);

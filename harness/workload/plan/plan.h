@@ -94,15 +94,19 @@ inline constexpr std::uint32_t kLongFaultPicks = 840;
 inline constexpr std::uint32_t kLongFaultMaxMs = 600'000;
 inline constexpr std::uint32_t kLongFaultsMax = 64;  // of one run
 
-/// The file call of a node before which a crash or power loss comes. If the script gets to a call
-/// that is due after the fault first, the fault comes then.
-struct KillAim {
+/// The file call of a node before which a crash or power loss comes, or which an I/O error fails.
+/// If the script gets to a call that is due after the fault first, a kill comes then.
+struct FileAim {
   /// Where the count begins: at once, at the next call that creates or truncates a file, or at the
   /// next rename or removal.
   enum class From : std::uint8_t { kTrigger, kCreation, kRename };
   From from = From::kTrigger;
   std::uint32_t calls = 0;  // so many calls that change or sync files still run
-  bool operator==(const KillAim&) const = default;
+  /// If these are set, only the calls at that site count (harness/faults/file_sites.h). Clients
+  /// then wait while the nodes are down.
+  std::string phase{};
+  std::string call{};  // "fsync of *.log"
+  bool operator==(const FileAim&) const = default;
 };
 
 /// A fault of the nodes that outlasts an election. docs/reference/clusters.md describes the
@@ -119,8 +123,9 @@ struct LongFault {
   };
   std::string kind{};  // the name of a FaultKind
   Target target = Target::kLeader;
-  std::uint32_t pick = 0;          // below kLongFaultPicks: which followers, which direction
-  std::uint32_t after_events = 0;  // it begins when the run has so many
+  std::uint32_t pick = 0;  // below kLongFaultPicks: which followers, which direction
+  /// It begins when the run has so many. One that is aimed at a site gets so many bulk writes.
+  std::uint32_t after_events = 0;
   std::uint32_t length_ms = 0;
   std::uint32_t recovery_ms = 0;  // clients go on for so long after it
   /// It is one of a sequence, even if it is the only one left: it ends early once a new leader is
@@ -129,7 +134,7 @@ struct LongFault {
   bool overlaps = false;           // it begins while the fault before it is in effect
   bool is_graceful = false;        // an upgrade stops the nodes with SIGTERM
   bool needs_new_cluster = false;  // the run that has it begins on one
-  std::optional<KillAim> aim{};
+  std::optional<FileAim> aim{};
   bool operator==(const LongFault&) const = default;
 };
 

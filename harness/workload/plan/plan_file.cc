@@ -85,8 +85,10 @@ Json long_fault_to_json(const LongFault& fault) {
   if (fault.is_graceful) json["graceful"] = true;
   if (fault.needs_new_cluster) json["new_cluster"] = true;
   if (fault.aim) {
-    json["aim"] = {{"from", kKillAimStarts[static_cast<std::size_t>(fault.aim->from)]},
+    json["aim"] = {{"from", kFileAimStarts[static_cast<std::size_t>(fault.aim->from)]},
                    {"calls", fault.aim->calls}};
+    if (!fault.aim->phase.empty()) json["aim"]["phase"] = fault.aim->phase;
+    if (!fault.aim->call.empty()) json["aim"]["call"] = fault.aim->call;
   }
   return json;
 }
@@ -215,12 +217,14 @@ void read_strategy(JsonMembers<> json, Strategy& strategy) {
   json.expect_no_more();
 }
 
-void read_kill_aim(JsonMembers<> json, KillAim& aim) {
+void read_file_aim(JsonMembers<> json, FileAim& aim) {
   if (const JsonNode from = json["from"]) {
-    const std::vector<std::string> names(kKillAimStarts.begin(), kKillAimStarts.end());
-    aim.from = static_cast<KillAim::From>(from.index_in(names));
+    const std::vector<std::string> names(kFileAimStarts.begin(), kFileAimStarts.end());
+    aim.from = static_cast<FileAim::From>(from.index_in(names));
   }
   json["calls"].read(aim.calls);
+  json["phase"].read(aim.phase);
+  json["call"].read(aim.call);
   json.expect_no_more();
 }
 
@@ -238,7 +242,7 @@ void read_long_fault(JsonMembers<> json, LongFault& fault) {
   fault.overlaps = json["overlaps"].flag();
   fault.is_graceful = json["graceful"].flag();
   fault.needs_new_cluster = json["new_cluster"].flag();
-  if (const JsonNode aim = json["aim"]) read_kill_aim(JsonMembers(aim), fault.aim.emplace());
+  if (const JsonNode aim = json["aim"]) read_file_aim(JsonMembers(aim), fault.aim.emplace());
   json.expect_no_more();
 }
 

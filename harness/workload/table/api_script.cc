@@ -39,6 +39,7 @@ namespace {
 // Without real time, or against a reference, the search grows too fast for longer runs.
 constexpr std::size_t kSearchedCallsMax = 14;
 constexpr std::size_t kCallsOfALongFault = 100;
+constexpr std::size_t kCallsOfASite = 16;
 // Under faults each call is a request of its own, and may wait for a disk.
 constexpr std::size_t kKeysUnderFaultsMax = 600;
 constexpr std::size_t kQueueCallsMax = 1000;
@@ -128,6 +129,7 @@ class ApiScriptMaker {
     if (kind_ && is_at_scale(*kind_)) return add_run_at_scale(*kind_, parts());
     if (kind_ == kBurst && has_bursts(menu_) && can_overlap()) return add_bursts(parts());
     if (kind_ == kOverwrites && can(kMap)) return make_effect_run(add_overwrites);
+    if (kind_ == kSweep && can(kMap)) return make_sweep_run();
     std::optional<KindOfRun> script = kind_;
     if (!script || !can(*script)) {
       script =
@@ -386,6 +388,23 @@ class ApiScriptMaker {
     read_whole_store();
     add_final_reads();
     if (expires && calls_.add_wait_after_restarts()) calls_.read_all_keys("A");
+  }
+
+  // The plain calls between faults at sites. None of them may remove the keys of other calls.
+  void make_sweep_run() {
+    layout_.length = kCallsOfASite * (1 + plan_.later_faults.size());
+    layout_.overlaps = false;
+    choose_keys(false);
+    if (variety_.values && draws_.one_in(2)) arguments_.vary_values();
+    choose_methods([this](ApiVerb verb) {
+      return arguments_.suit(verb) && row_of(verb).group < ApiGroup::kRangeDelete &&
+             verb != ApiVerb::kIncrement && !needs_clock(verb);
+    });
+    methods_.use(first_way_of(menu_, ApiVerb::kPut));
+    weigh_methods();
+    calls_.add_calls();
+    calls_.read_all_keys("A");
+    add_final_reads();
   }
 
   // Few runs get these, since each takes as long as many runs. A new process shows data that lived

@@ -4,7 +4,10 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <span>
+#include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -21,6 +24,7 @@ constexpr char kBulkLetter = 'z';
 constexpr char kRivalLetter = 'y';
 constexpr std::uint32_t kRivals = 2;
 constexpr char kWitnessLetter = 'w';
+constexpr std::size_t kBytesAtASite = 1500;
 
 /// Servers send a snapshot or roll a log after so many entries, or after so many bytes.
 struct BulkSize {
@@ -146,11 +150,7 @@ class ClusterCalls : ScriptDraws {
     for (std::size_t i = 0; i < size.writes; ++i) {
       const Datum key =
           has_watches_ && draws.one_in(16) ? arguments.key() : own_key(kBulkLetter, i % keys);
-      const bool deletes = menu_has(menu, ApiVerb::kDelete) && draws.one_in(8);
-      ScriptEntry& write =
-          bulk.emplace_back(deletes ? call_of(ApiVerb::kDelete, {key})
-                                    : call_of(ApiVerb::kPut, {key, arguments.value()}));
-      write.is_bulk = true;
+      ScriptEntry& write = bulk.emplace_back(bulk_write(key));
       write.due_fault = is_under_fault ? fault : 0;
       write.due_ms = is_under_fault ? kDueAtEffect : 0;
     }
@@ -164,7 +164,75 @@ class ClusterCalls : ScriptDraws {
     }
   }
 
+  // Each fault gets a part of the script, a witness, the calls that lead to its site, and reads of
+  // what those have written.
+  void add_calls_at_sites() {
+    static_cast<void>(arguments.use_long_values(kBytesAtASite));
+    const std::vector<LongFault> all = long_faults_of(plan);
+    const CallScript plain = std::exchange(plan.script, {});
+    const std::size_t settle = settle_in(plain);
+    for (std::uint32_t number = 0; number < all.size(); ++number) {
+      const std::size_t first = settle * number / all.size();
+      const std::size_t end = settle * (number + 1) / all.size();
+      const std::size_t aimed = first + (end - first) * 3 / 4;
+      const Datum witness = own_key(kWitnessLetter, number);
+      for (std::size_t i = first; i < aimed; ++i) add_due(plain[i]);
+      add_due(call_of(ApiVerb::kPut, {witness, arguments.value()}));
+      due_ = {number, kDueAtTrigger};
+      // Later calls could sync what the maintenance has left unsynced.
+      if (add_way_to_site(all[number], number)) due_.second = kDueAtEffect;
+      for (std::size_t i = aimed; i < end; ++i) add_due(plain[i]);
+      due_.second = kDueAtEffect;
+      // The first of these may come before the nodes serve again.
+      for (int i = 0; i < 3; ++i) add_due(call_of(ApiVerb::kGet, {witness}));
+      for (std::size_t i = 0; i < std::min<std::size_t>(all[number].after_events, kBulkKeys); ++i)
+        add_due(call_of(ApiVerb::kGet, {own_key(kBulkLetter, i)}));
+    }
+    plan.script.insert(plan.script.end(), plain.begin() + static_cast<std::ptrdiff_t>(settle),
+                       plain.end());
+    for (std::size_t i = 0; i < all.size(); ++i)
+      plan.script.push_back(call_of(ApiVerb::kGet, {own_key(kWitnessLetter, i)}));
+    for (std::size_t i = 0; i < kBulkKeys; ++i)
+      plan.script.push_back(call_of(ApiVerb::kGet, {own_key(kBulkLetter, i)}));
+  }
+
  private:
+  void add_due(ScriptEntry entry) {
+    std::tie(entry.due_fault, entry.due_ms) = due_;
+    plan.script.push_back(std::move(entry));
+  }
+
+  /// Returns whether the fault is a kill that should follow those calls at once.
+  bool add_way_to_site(const LongFault& fault, std::uint32_t number) {
+    constexpr std::uint32_t kWitnessesRead = 4;
+    const std::string phase = fault.aim.value_or(FileAim{}).phase;
+    if (phase == kRecoveryPhase || phase == kShutdownPhase) {
+      for (std::uint32_t i = 0; i < kWitnessesRead; ++i)
+        add_due(
+            call_of(ApiVerb::kGet, {own_key(kWitnessLetter, number * i / (kWitnessesRead - 1))}));
+      return false;
+    }
+    // Maintenance may also start work that goes on while the nodes serve.
+    std::vector<Invocation> ways;
+    std::ranges::copy_if(menu.methods, std::back_inserter(ways), [&](const Invocation& method) {
+      return method.verb == ApiVerb::kMaintain &&
+             (phase == kServingPhase || method.method() == phase);
+    });
+    if (!ways.empty() && (phase != kServingPhase || !draws.one_in(3)))
+      add_due({.verb = Verb::kInvoke, .invocation = draws.pick(ways)});
+    for (std::size_t i = 0; i < fault.after_events; ++i)
+      add_due(bulk_write(own_key(kBulkLetter, i % kBulkKeys)));
+    return phase != kServingPhase && fault.kind != to_string(FaultKind::kIoError);
+  }
+
+  [[nodiscard]] ScriptEntry bulk_write(const Datum& key) {
+    const bool deletes = menu_has(menu, ApiVerb::kDelete) && draws.one_in(8);
+    ScriptEntry write = deletes ? call_of(ApiVerb::kDelete, {key})
+                                : call_of(ApiVerb::kPut, {key, arguments.value()});
+    write.is_bulk = true;
+    return write;
+  }
+
   /// Whether this is a plain call of one key, and neither it nor its neighbours overlap anything.
   [[nodiscard]] bool can_get_rivals(std::size_t place) const {
     const ScriptEntry& entry = plan.script[place];
@@ -224,6 +292,7 @@ class ClusterCalls : ScriptDraws {
     return {lots.empty() ? first : draws.pick(lots), !lots.empty()};
   }
 
+  std::pair<std::uint32_t, std::uint32_t> due_{};  // the fault and the time of the next call
   const std::uint32_t writers_;
   const bool has_watches_ = std::ranges::any_of(
       plan.script, [](const ScriptEntry& entry) { return opens_watch(entry.invocation.verb); });
@@ -249,6 +318,7 @@ void add_calls_of_cluster(const ScriptDraws& with, const PlanOptions& options) {
   const bool has_room = with.menu.pools.keys_max >= with.arguments.keys().size() + own_keys &&
                         !with.menu.contract.capacity;
   if (!variety.keys || !has_room) return;
+  if (plan.long_fault && has_site(*plan.long_fault)) return calls.add_calls_at_sites();
   if (variety.events && one_seed_in(2, plan.seed, 7)) calls.add_bulk_writes();
   constexpr std::uint32_t kRunsPerRunWithoutRivals = 4;
   if (calls.can_overlap() && plan.clients + cluster_draws::kRivals <= kPlanClientsMax &&

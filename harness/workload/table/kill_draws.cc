@@ -37,27 +37,27 @@ bool add_at_trigger(const Invocation& call, std::uint32_t fault, CallScript& scr
 }
 
 // Without maintenance a server seldom makes or renames a file within a few dozen calls.
-KillAim draw_aim(bool has_maintenance, ShapeDraws& draws) {
-  using enum KillAim::From;
+FileAim draw_aim(bool has_maintenance, ShapeDraws& draws) {
+  using enum FileAim::From;
   if (draws.one_in(3) || (!has_maintenance && !draws.one_in(3)))
     return {kTrigger, draws.below(draws.one_of<3>({4, 8, 32}))};
-  return draws.one_in(2) ? KillAim{kCreation, draws.below(8)}
-                         : KillAim{kRename, draws.below(draws.one_of<2>({2, 4}))};
+  return draws.one_in(2) ? FileAim{kCreation, draws.below(8)}
+                         : FileAim{kRename, draws.below(draws.one_of<2>({2, 4}))};
 }
 
 }  // namespace
 }  // namespace kill_draws
 
 void aim_kills(const ScriptDraws& with, const LongFaultOptions& options) {
-  constexpr FaultSet kWatched{FaultKind::kPowerLoss, FaultKind::kIoError, FaultKind::kSlowDisk};
   Plan& plan = with.plan;
-  if (!has_fault_sequence(plan) || (faults_of(options.kinds) & kWatched).empty()) return;
+  if (!has_fault_sequence(plan) || (faults_of(options.kinds) & kWatchedLongFaults).empty()) return;
   const std::vector<Invocation> ways = kill_draws::ways_to_maintain(with.menu, plan.script);
   std::vector<LongFault> faults = long_faults_of(plan);
   for (std::uint32_t number = 0; number < faults.size(); ++number) {
     LongFault& fault = faults[number];
     // A second kill of the same nodes has to come while they recover.
-    if (!can_be_aimed(fault) || fault.target == LongFault::Target::kSame || with.draws.one_in(3))
+    if (fault.aim || !can_be_aimed(fault) || fault.target == LongFault::Target::kSame ||
+        with.draws.one_in(3))
       continue;
     const bool has_maintenance =
         !ways.empty() && !with.draws.one_in(4) &&

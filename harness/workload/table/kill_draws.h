@@ -8,7 +8,7 @@
 
 namespace causalcheck {
 
-/// Gives a KillAim to some of the long faults of the finished script. It does so only in a campaign
+/// Gives a FileAim to some of the long faults of the finished script. It does so only in a campaign
 /// that watches the file calls anyway, since watching refuses io_uring.
 void aim_kills(const ScriptDraws& with, const LongFaultOptions& options);
 

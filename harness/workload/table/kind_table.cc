@@ -4,6 +4,7 @@
 #include <array>
 #include <cassert>
 
+#include "harness/workload/plan/long_fault.h"
 #include "harness/workload/table/burst_draws.h"
 #include "harness/workload/table/call_draws.h"
 #include "harness/workload/table/maelstrom_draws.h"
@@ -181,8 +182,8 @@ constexpr auto kRows = std::to_array<Row>({
      "opens the folders that a fault could have left at each file call", of_images},
     {kIoErrors, "io-errors", "a folder with `io-error`", "fails a file call at every third write",
      of_io_errors},
-    {kErrorSweep, "error-sweep", "a table in a folder with `io-error`",
-     "aims an error at each site of the store's file calls", of_error_sweeps},
+    {kSweep, "sweep", "a table in a folder with `io-error`, or a cluster with faults of disks",
+     "aims a fault at each site of the store's file calls", of_error_sweeps},
     {kNoFaults, "no-faults", "a folder with `crash` or `power-loss`",
      "is short and has no faults, which makes it much quicker than the others", of_no_faults},
     {kCascade, "cascade", "older adapters",
@@ -281,11 +282,16 @@ KindDeck::KindDeck(const PlanOptions& options, const StoreTraits& store) {
   can_race_ = store.table != nullptr && store.table->offer.overlaps &&
               !store.table->offer.network && !is_synchronous(store.table->offer) &&
               options.clients > 1;
+  const FaultSet long_faults = faults_of(options.long_faults.kinds);
+  sweeps_nodes_ = setting.has_long_fault && options.long_faults.in_sequence && setting.is_map() &&
+                  setting.variety.keys && !(long_faults & kWatchedLongFaults).empty() &&
+                  !(long_faults & (kCuts | FaultSet{FaultKind::kIoError})).empty();
 
   const std::optional<KindOfRun> asked = parse_kind_of_run(options.kind);
   if (!asked) return;
   const bool is_possible = std::ranges::count(cards_, *asked, &Card::kind) > 0 ||
                            (is_only_targeted(*asked) && store.table != nullptr) ||
+                           (*asked == KindOfRun::kSweep && sweeps_nodes_) ||
                            (*asked == KindOfRun::kCascade && store.takes_strings);
   cards_.assign(is_possible ? 1 : 0, {*asked, kind_table::kShortScripts, kind_table::kUsualCost});
   with_long_fault_ = cards_;

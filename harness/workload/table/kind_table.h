@@ -38,7 +38,7 @@ enum class KindOfRun : std::uint8_t {
   kSizes,
   kCrashImages,
   kIoErrors,
-  kErrorSweep,
+  kSweep,
   kNoFaults,
   kCascade,
   // These come on top of the ordinary seeds; see targets.h.
@@ -100,11 +100,14 @@ class KindDeck {
   [[nodiscard]] KindOfRun kind_of(std::uint64_t seed, bool has_long_fault = false) const;
   /// Whether the calls of two clients can overlap inside the store.
   [[nodiscard]] bool can_race() const { return can_race_; }
+  /// Whether it is a cluster that gets runs of KindOfRun::kSweep, on top of its ordinary seeds.
+  [[nodiscard]] bool sweeps_nodes() const { return sweeps_nodes_; }
 
  private:
   std::vector<Card> cards_{};
   std::vector<Card> with_long_fault_{};
   bool can_race_ = false;
+  bool sweeps_nodes_ = false;
 };
 
 /// Draws one of the short scripts that `menu` and `plan` allow. None if they allow none.

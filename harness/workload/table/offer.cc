@@ -53,6 +53,7 @@ std::vector<ContractField> contract_fields() {
       {"atomic", true, false, {}, verb_names()},
       {"persistent", true},
       {"durability", false, false, {"write", "sync"}},
+      {"detects_corruption", false, false, {}, {}, true},
       {"isolated", true},
       {"siblings", true},
       {"concurrent_close", true},

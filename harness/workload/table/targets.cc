@@ -40,9 +40,10 @@ constexpr auto kRows = std::to_array<Row>({
     {kChains, "chains", 10},
     {kTransactions, "transactions", 11},
     {kCascade, "cascade", 12},
+    {kSweep, "sweep", 69},
     {kSmallProgram, "small-programs", 70},
 });
-static_assert(kNumberOfFirstFault + kFaultKindCount <= kRows.back().number);
+static_assert(kNumberOfFirstFault + kFaultKindCount <= kRows[kRows.size() - 2].number);
 
 const Row& row_of_target(const Target& target) {
   const auto* const row = std::ranges::find(kRows, target.kind, &Row::kind);

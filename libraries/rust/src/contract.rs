@@ -102,6 +102,7 @@ impl Contract {
         lag "lag_ms": Duration,
         watch "watch": &[&str],
         untested "untested": &[&str],
+        detects_corruption "detects_corruption": &[&str],
         points "points": &[&str],
         dictionary "dictionary": Dictionary,
         raft "raft": bool,

@@ -253,7 +253,7 @@ ordered_json campaign_members(const CampaignOptions& options, const CampaignResu
         {"runs", tally.runs}, {"calls", tally.calls}, {"shortened", tally.shortened}};
   }
   if (!s.drawn_less.empty()) json["drawn_less"] = s.drawn_less;
-  if (!s.coverage.errors_at_site.empty()) json["errors_at_site"] = s.coverage.errors_at_site;
+  if (!s.coverage.faults_at_site.empty()) json["faults_at_site"] = s.coverage.faults_at_site;
   if (!s.coverage.decided.empty()) {
     json["decided"] = {{"methods", s.coverage.decided},
                        {"options", s.coverage.decided_by_option},
