@@ -86,7 +86,8 @@ struct Option {
 struct Setup {
   std::string folder{};
   std::map<std::string, std::size_t> options{};
-  std::string bug{};  // empty for the control
+  std::string bug{};   // empty for the control
+  bool syncs = false;  // RocksDB and LMDB then make each write durable
 };
 
 /// `engine`, whose plain reads and writes are added to the Counters.

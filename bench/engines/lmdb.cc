@@ -95,7 +95,8 @@ class Lmdb : public Engine {
     check_lmdb(mdb_env_create(&env));
     env_.reset(env, mdb_env_close);
     check_lmdb(mdb_env_set_mapsize(env, std::size_t{4} << 30));
-    check_lmdb(mdb_env_open(env, setup.folder.c_str(), MDB_NOSYNC | MDB_NOTLS, 0600));
+    const unsigned flags = setup.syncs ? MDB_NOTLS : MDB_NOSYNC | MDB_NOTLS;
+    check_lmdb(mdb_env_open(env, setup.folder.c_str(), flags, 0600));
   }
 
   std::shared_ptr<Reader> snapshot() override {

@@ -107,7 +107,9 @@ Database open_rocksdb(const Setup& setup) {
 
 class Rocks : public Engine {
  public:
-  explicit Rocks(const Setup& setup) : db_(open_rocksdb(setup)), latest_(db_, nullptr) {}
+  explicit Rocks(const Setup& setup) : db_(open_rocksdb(setup)), latest_(db_, nullptr) {
+    writing_.sync = setup.syncs;
+  }
 
   Value get(const std::string& key) override { return latest_.get(key); }
   Rows scan(const Range& range) override { return latest_.scan(range); }
@@ -118,12 +120,13 @@ class Rocks : public Engine {
   void batch(const std::vector<Write>& writes) override {
     rocksdb::WriteBatch all;
     for (const auto& [key, value] : writes) check(value ? all.Put(key, *value) : all.Delete(key));
-    check(db_->Write({}, &all));
+    check(db_->Write(writing_, &all));
   }
 
   void erase_range(const Range& range) override {
     const std::string to = range.to.value_or("\xff");  // no key begins with this byte
-    if (range.from < to) check(db_->DeleteRange({}, db_->DefaultColumnFamily(), range.from, to));
+    if (range.from < to)
+      check(db_->DeleteRange(writing_, db_->DefaultColumnFamily(), range.from, to));
   }
 
   std::shared_ptr<Reader> snapshot() override {
@@ -140,6 +143,7 @@ class Rocks : public Engine {
  private:
   Database db_;
   RocksReader latest_;
+  rocksdb::WriteOptions writing_;
 };
 
 }  // namespace

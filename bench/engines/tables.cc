@@ -27,7 +27,7 @@ std::vector<Write> writes_of(const std::vector<causalcheck::BatchStep<>>& steps)
 }
 
 Setup draw_setup(const Subject& subject, causalcheck::ApiEnvironment& env) {
-  Setup setup{.bug = subject.bug};
+  Setup setup{.bug = subject.bug, .syncs = std::getenv("CAUSALCHECK_FAULTS") != nullptr};
   if (subject.kind.is_persistent) setup.folder = env.folder();
   for (const Option& option : subject.kind.options) {
     std::vector<causalcheck::Datum> choices;

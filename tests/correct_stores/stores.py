@@ -12,7 +12,8 @@ def test_sqlite(env):
     return {"put": lambda key, value: db.execute("replace into t values(?, ?)", (key, value)),
             "get": lambda key: (db.execute("select v from t where k = ?", (key,)).fetchone() or [None])[0],
             "delete": lambda key: db.execute("delete from t where k = ?", (key,)),
-            "size": lambda: db.execute("select count(*) from t").fetchone()[0], "close": db.close}
+            "size": lambda: db.execute("select count(*) from t").fetchone()[0],
+            "maintain": lambda: db.execute("pragma wal_checkpoint(truncate)").fetchall(), "close": db.close}
 
 
 class Database:
