@@ -50,20 +50,21 @@ def flip_bit_of_value(file: pathlib.Path) -> None:
 
 
 class LevelDb:
-    """With default options, and a sync for each write."""
+    """With default options, and a sync for each write. RocksDB has the same functions."""
 
-    def __init__(self, folder: pathlib.Path) -> None:
-        self.library = library = ctypes.CDLL(ctypes.util.find_library("leveldb"))
+    def __init__(self, folder: pathlib.Path, engine: str = "leveldb") -> None:
+        library = ctypes.CDLL(ctypes.util.find_library(engine))
+        self.function = function = lambda name: getattr(library, f"{engine}_{name}")
         for name in ("options_create", "writeoptions_create", "readoptions_create", "open", "get"):
-            getattr(library, "leveldb_" + name).restype = c_void_p
-        options, self.writing = c_void_p(library.leveldb_options_create()), c_void_p(library.leveldb_writeoptions_create())
-        library.leveldb_options_set_create_if_missing(options, 1)
-        library.leveldb_writeoptions_set_sync(self.writing, 1)
+            function(name).restype = c_void_p
+        options, self.writing = c_void_p(function("options_create")()), c_void_p(function("writeoptions_create")())
+        function("options_set_create_if_missing")(options, 1)
+        function("writeoptions_set_sync")(self.writing, 1)
         self.db = c_void_p(self.call("open", options, bytes(folder)))
 
     def call(self, name: str, *arguments: object) -> int | None:
         error = c_char_p()
-        result: int | None = getattr(self.library, "leveldb_" + name)(*arguments, byref(error))
+        result: int | None = self.function(name)(*arguments, byref(error))
         if error.value:
             raise OSError(error.value.decode())
         return result
@@ -73,11 +74,11 @@ class LevelDb:
 
     def get(self, key: bytes) -> bytes | None:
         size = c_size_t()
-        found = self.call("get", self.db, c_void_p(self.library.leveldb_readoptions_create()), key, c_size_t(len(key)), byref(size))
+        found = self.call("get", self.db, c_void_p(self.function("readoptions_create")()), key, c_size_t(len(key)), byref(size))
         return ctypes.string_at(found, size.value) if found else None
 
     def close(self) -> None:
-        self.library.leveldb_close(self.db)
+        self.function("close")(self.db)
 
 
 class LmdbValue(ctypes.Structure):
@@ -136,8 +137,8 @@ def leveldb_with_a_put_after_a_full_disk(folder: pathlib.Path) -> object:
     return LevelDb(folder).get(b"acknowledged")
 
 
-def leveldb_with_a_manifest_that_ends_in_zeros(folder: pathlib.Path) -> object:
-    db = LevelDb(folder)
+def leveldb_with_a_manifest_that_ends_in_zeros(folder: pathlib.Path, engine: str = "leveldb") -> object:
+    db = LevelDb(folder, engine)
     db.put(b"key")
     db.close()
     manifest = next(folder.glob("MANIFEST-*"))
@@ -145,7 +146,11 @@ def leveldb_with_a_manifest_that_ends_in_zeros(folder: pathlib.Path) -> object:
     header_bytes = 7
     first_record = content[:header_bytes + int.from_bytes(content[4:6], "little")]
     manifest.write_bytes(content + first_record[:-10] + bytes(10))  # one more append, whose end did not reach the disk
-    return LevelDb(folder).get(b"key")
+    return LevelDb(folder, engine).get(b"key")
+
+
+def rocksdb_with_a_manifest_that_ends_in_zeros(folder: pathlib.Path) -> object:
+    return leveldb_with_a_manifest_that_ends_in_zeros(folder, "rocksdb")
 
 
 def lmdb_with_a_flipped_bit(folder: pathlib.Path) -> object:
@@ -255,7 +260,8 @@ if not shutil.which("strace"):
     sys.exit("This needs strace.")
 shown = [show(one) for one in (
     sqlite_with_a_flipped_bit, leveldb_with_a_flipped_bit, leveldb_with_a_put_after_a_full_disk,
-    leveldb_with_a_manifest_that_ends_in_zeros, lmdb_with_a_flipped_bit, lmdb_with_a_truncated_file, lmdb_with_half_of_its_first_write,
+    leveldb_with_a_manifest_that_ends_in_zeros, rocksdb_with_a_manifest_that_ends_in_zeros,
+    lmdb_with_a_flipped_bit, lmdb_with_a_truncated_file, lmdb_with_half_of_its_first_write,
     tdb_with_a_part_of_its_first_write, tokyo_cabinet_with_a_kill_in_its_first_open, xapian_with_a_power_loss_after_a_commit,
     xapian_with_a_power_loss_after_its_first_open, pickleshare_with_a_backslash_in_a_key)]
 sys.exit(0 if all(shown) else 1)

@@ -1,5 +1,5 @@
 // The CausalCheck test of the engine that the variable ENGINE names, as ENGINE or ENGINE/BUG. It
-// shrinks only if ENGINE_SHRINKS is set.
+// shrinks only if ENGINE_SHRINKS is set. ENGINE_KNOWN names a file of known failures.
 
 #include <cstdlib>
 
@@ -80,6 +80,7 @@ TEST(Engine, Holds) {
   const Subject subject = subject_named(name == nullptr ? "" : name);
   causalcheck::StoreOptions options{.folder = subject.kind.is_persistent, .disposable = true};
   if (std::getenv("ENGINE_SHRINKS") == nullptr) options.shrink_time = {};
+  if (const char* const known = std::getenv("ENGINE_KNOWN")) options.known = known;
   if (subject.kind.is_thread_safe) options.claims = {causalcheck::Guarantee::kRealTime};
   causalcheck::expect_store_holds(
       [&](causalcheck::ApiEnvironment& env) {
