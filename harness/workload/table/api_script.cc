@@ -39,7 +39,6 @@ namespace {
 // Without real time, or against a reference, the search grows too fast for longer runs.
 constexpr std::size_t kSearchedCallsMax = 14;
 constexpr std::size_t kCallsOfALongFault = 100;
-constexpr std::size_t kCallsOfASite = 16;
 // Under faults each call is a request of its own, and may wait for a disk.
 constexpr std::size_t kKeysUnderFaultsMax = 600;
 constexpr std::size_t kQueueCallsMax = 1000;
@@ -390,20 +389,11 @@ class ApiScriptMaker {
     if (expires && calls_.add_wait_after_restarts()) calls_.read_all_keys("A");
   }
 
-  // The plain calls between faults at sites. None of them may remove the keys of other calls.
   void make_sweep_run() {
     layout_.length = kCallsOfASite * (1 + plan_.later_faults.size());
     layout_.overlaps = false;
     choose_keys(false);
-    if (variety_.values && draws_.one_in(2)) arguments_.vary_values();
-    choose_methods([this](ApiVerb verb) {
-      return arguments_.suit(verb) && row_of(verb).group < ApiGroup::kRangeDelete &&
-             verb != ApiVerb::kIncrement && !needs_clock(verb);
-    });
-    methods_.use(first_way_of(menu_, ApiVerb::kPut));
-    weigh_methods();
-    calls_.add_calls();
-    calls_.read_all_keys("A");
+    add_calls_between_sites(parts(), variety_);
     add_final_reads();
   }
 

@@ -14,6 +14,7 @@
 #include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/plan/seed_turns.h"
+#include "harness/workload/table/arguments.h"
 
 namespace causalcheck {
 namespace cluster_draws {
@@ -300,6 +301,19 @@ class ClusterCalls : ScriptDraws {
 
 }  // namespace
 }  // namespace cluster_draws
+
+// None of them may remove the keys of other calls, or keep a handle open across a fault.
+void add_calls_between_sites(const ScriptDraws& with, const Variety& variety) {
+  if (variety.values && with.draws.one_in(2)) with.arguments.vary_values();
+  with.methods.choose([&with](ApiVerb verb) {
+    return with.arguments.suit(verb) && row_of(verb).group < ApiGroup::kRangeDelete &&
+           verb != ApiVerb::kIncrement && !needs_clock(verb);
+  });
+  with.methods.use(first_way_of(with.menu, ApiVerb::kPut));
+  with.methods.weigh(with.arguments.keys().size() > kFewKeysMax);
+  with.calls.add_calls();
+  with.calls.read_all_keys("A");
+}
 
 void add_calls_of_cluster(const ScriptDraws& with, const PlanOptions& options) {
   const Plan& plan = with.plan;
