@@ -1,4 +1,7 @@
-"""One PostgreSQL server. It needs psycopg2. With SYNCHRONOUS_COMMIT=off, a crash loses acknowledged writes."""
+"""One PostgreSQL server. It needs psycopg2. With SYNCHRONOUS_COMMIT=off, a crash loses acknowledged writes.
+
+The cluster file removes postmaster.pid, because the server does not start again if it was killed while it created that file.
+"""
 
 import functools
 from typing import Any
