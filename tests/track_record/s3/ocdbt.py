@@ -1,6 +1,7 @@
 """TensorStore's key-value store OCDBT, over the S3 endpoint. scripts/s3-libraries runs it.
 
-It breaks: at this endpoint TensorStore 0.1.82 checks its manifest and then writes it without a condition, so two writers race.
+Version 0.1.65 checks its manifest and then writes it without a condition, so two writers race. Version 0.1.82 holds without faults, but
+may apply a write twice after a lost response. bench/bugs/tensorstore_s3.py shows both without CausalCheck.
 """
 
 import tensorstore
