@@ -260,7 +260,7 @@ Result<void> ExecBackend::reset(const RunInfo& run) {
     const std::lock_guard lock(listing_);
     store_was_blamed = std::exchange(failure_, std::nullopt).has_value();
   }
-  static_cast<void>(take_listed());
+  static_cast<void>(ExecBackend::take_listed());
   channel_->set_call_timeout(run.call_timeout);
   // A run of the whole API reports the call that hung.
   const bool is_reported = store_was_blamed || run_.api_options;
