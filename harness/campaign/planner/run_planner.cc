@@ -75,32 +75,33 @@ RunPlanner::Step RunPlanner::next(std::uint32_t number, const PlannedWorker& wor
 RunPlanner::Step RunPlanner::plan_step(std::uint32_t number, const PlannedWorker& worker,
                                        BudgetPhase phase, CampaignSummary& summary) {
   Job& job = jobs_[number];
+  const bool is_over = phase == BudgetPhase::kOvertime;
+  const bool wants_small = makes_targeted_runs() && wants_small_program(options_, summary, phase);
+  const auto run_for = [&](const Target& target, std::optional<std::uint64_t> turn) -> Step {
+    const std::uint64_t own = summary.aimed_runs[target.name()]++;
+    return {PlannedAction::kTargetedRun,
+            targeted_seed(target, turn.value_or(own * options_.jobs + number),
+                          options_.first_seed + options_.shard),
+            target.kind == KindOfRun::kSweep ? std::optional(target.kind) : std::nullopt};
+  };
+  const Target small{KindOfRun::kSmallProgram};
+  if (wants_small && lacks_first_small_programs(options_, summary)) return run_for(small, {});
   Evidence evidence;
-  if (makes_targeted_runs()) {
-    const bool wants_small = wants_small_program(options_, summary, phase);
-    if (!wants_small || !lacks_first_small_programs(options_, summary))
-      evidence = look_at_evidence(job, worker, phase, summary);
-    if (evidence.target || wants_small) {
-      const Target target = evidence.target.value_or(Target{KindOfRun::kSmallProgram});
-      const std::uint64_t own = summary.aimed_runs[target.name()]++;
-      const std::uint64_t turn = evidence.target ? evidence.turn : own * options_.jobs + number;
-      return {PlannedAction::kTargetedRun,
-              targeted_seed(target, turn, options_.first_seed + options_.shard)};
-    }
-    if (evidence.can_hold && worker.deck != nullptr && worker.deck->sweeps_nodes() &&
-        is_sweep_of_nodes_due(phase)) {
-      const Target sweep{KindOfRun::kSweep};
-      return {PlannedAction::kTargetedRun,
-              targeted_seed(sweep, sweeps_of_nodes_++, options_.first_seed + options_.shard),
-              sweep.kind};
-    }
-  }
+  if (makes_targeted_runs()) evidence = look_at_evidence(job, worker, phase, summary);
+  if (evidence.target && !evidence.can_wait) return run_for(*evidence.target, evidence.turn);
+  if (wants_small && are_small_programs_behind(options_, summary)) return run_for(small, {});
+  if (makes_targeted_runs() && evidence.can_hold && worker.deck != nullptr &&
+      worker.deck->sweeps_nodes() && is_sweep_of_nodes_due(phase))
+    return run_for({KindOfRun::kSweep}, sweeps_of_nodes_++);
   if (phase == BudgetPhase::kAfterSeeds) return {};
-  const Step step =
-      choose_seed(job, worker.deck, phase == BudgetPhase::kOvertime, evidence, summary);
-  if (step.action != PlannedAction::kEnd || !evidence.can_hold || !options_.plans_evidence ||
-      worker.sites == nullptr)
-    return step;
+
+  // For a slow store the cap may come soon, so the kinds that are owed go before the rest.
+  if (wants_small) evidence.wants_seeds = false;
+  const Step step = choose_seed(job, worker.deck, is_over, evidence, summary);
+  if (step.action != PlannedAction::kEnd) return step;
+  if (evidence.target) return run_for(*evidence.target, evidence.turn);
+  if (wants_small) return run_for(small, {});
+  if (!evidence.can_hold || !options_.plans_evidence || worker.sites == nullptr) return step;
   for (const std::uint64_t seed : worker.sites->seeds_that_owe()) {
     if (job.resumed.insert(seed).second) return {PlannedAction::kTargetedRun, seed};
   }
@@ -129,8 +130,11 @@ RunPlanner::Evidence RunPlanner::look_at_evidence(Job& job, const PlannedWorker&
   CampaignSummary all;
   for (const Job& one : jobs_) all.merge(one.summary);
   if (is_extra && !can_still_hold(all)) return {.can_hold = false};
-  const std::optional<Target> target = wanted_target(
-      options_.plan, all, worker.targets, phase, worker.deck != nullptr && worker.deck->can_race());
+  std::optional<Target> target = wanted_target(options_.plan, all, worker.targets, phase,
+                                               worker.deck != nullptr && worker.deck->can_race());
+  const bool can_wait =
+      !target && phase == BudgetPhase::kOvertime && worker.targets != TargetSupport::kNone;
+  if (can_wait) target = target_for_unmet_writes(options_.plan, all);
   if (!target) {
     return {.wants_seeds = wants_more_seeds(options_.plan, all, phase),
             .wants_short_runs = is_extra && has_few_runs(all)};
@@ -140,7 +144,7 @@ RunPlanner::Evidence RunPlanner::look_at_evidence(Job& job, const PlannedWorker&
   if (!is_extra && follows_target && turn >= kPromptAttempts) return {};
   ++job.summary.aimed_runs[target->name()];
   job.follows_target = true;
-  return {.target = target, .turn = turn};
+  return {.target = target, .turn = turn, .can_wait = can_wait};
 }
 
 RunPlanner::Step RunPlanner::choose_seed(Job& job, const KindDeck* deck, bool is_over,

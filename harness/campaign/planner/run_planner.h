@@ -77,6 +77,7 @@ class RunPlanner {
   struct Evidence {
     std::optional<Target> target{};
     std::uint64_t turn = 0;  // the runs that all jobs have made for it
+    bool can_wait = false;   // no verdict depends on it
     bool wants_seeds = false;
     bool wants_short_runs = false;
     bool can_hold = true;

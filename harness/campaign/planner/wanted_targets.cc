@@ -1,6 +1,7 @@
 #include "harness/campaign/planner/wanted_targets.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "harness/campaign/evidence.h"
@@ -63,6 +64,14 @@ std::vector<WantedTarget> for_missing_evidence(const PlanOptions& options,
   return found;
 }
 
+std::optional<Target> with_fewest_attempts(std::vector<WantedTarget> found,
+                                           const CampaignSummary& summary) {
+  const auto attempts = [&](const WantedTarget& one) { return attempts_at(one.target, summary); };
+  std::erase_if(found, [&](const WantedTarget& one) { return attempts(one) >= one.attempts_max; });
+  if (found.empty()) return std::nullopt;
+  return std::ranges::min_element(found, {}, attempts)->target;
+}
+
 }  // namespace
 
 std::optional<Target> wanted_target(const PlanOptions& options, const CampaignSummary& summary,
@@ -74,22 +83,24 @@ std::optional<Target> wanted_target(const PlanOptions& options, const CampaignSu
   if (is_table && summary.runs == 0 && attempts_at({kTour}, summary) == 0) return Target{kTour};
   std::vector<WantedTarget> found =
       for_missing_evidence(options, summary, is_table, phase == BudgetPhase::kAfterSeeds);
-  const FaultSet unmet =
-      phase == BudgetPhase::kOvertime ? faults_with_unmet_writes(summary) : FaultSet();
-  for (std::uint32_t i = 0; i < unmet.size(); ++i) {
-    if (!is_left_to_long_faults(options, unmet.nth(i)))
-      found.push_back({{kEachFault, unmet.nth(i)}, 2 * kPromptAttempts});
-  }
   // Only luck makes a point true, and a strict test must not fail for want of it.
   if (phase == BudgetPhase::kAfterSeeds && summary.coverage.is_strict &&
       awaits_point(summary.coverage))
     found.push_back(
         {{kMap}, options.long_faults.in_sequence ? kPromptAttempts : kAttemptsAtRequired});
   if (can_race && summary.overlaps_inside == 0) found.push_back({{kRace}, 1});
-  const auto attempts = [&](const WantedTarget& one) { return attempts_at(one.target, summary); };
-  std::erase_if(found, [&](const WantedTarget& one) { return attempts(one) >= one.attempts_max; });
-  if (found.empty()) return std::nullopt;
-  return std::ranges::min_element(found, {}, attempts)->target;
+  return with_fewest_attempts(std::move(found), summary);
+}
+
+std::optional<Target> target_for_unmet_writes(const PlanOptions& options,
+                                              const CampaignSummary& summary) {
+  std::vector<WantedTarget> found;
+  const FaultSet unmet = faults_with_unmet_writes(summary);
+  for (std::uint32_t i = 0; i < unmet.size(); ++i) {
+    if (!is_left_to_long_faults(options, unmet.nth(i)))
+      found.push_back({{KindOfRun::kEachFault, unmet.nth(i)}, 2 * kPromptAttempts});
+  }
+  return with_fewest_attempts(std::move(found), summary);
 }
 
 bool wants_more_seeds(const PlanOptions& options, const CampaignSummary& summary,
@@ -123,6 +134,11 @@ bool wants_small_program(const CampaignOptions& options, const CampaignSummary& 
     return can_still_hold(summary) && made * options.jobs < kSmallProgramsMin &&
            work.small_steps * options.jobs < kSmallStepsMin;
   }
+  return are_small_programs_behind(options, summary);
+}
+
+bool are_small_programs_behind(const CampaignOptions& options, const CampaignSummary& summary) {
+  const Coverage& work = summary.coverage;
   // They come on top of a count, and so get less of it.
   return options.runs ? 2 * work.small_steps <= work.other_steps
                       : work.small_steps <= 2 * work.other_steps;

@@ -25,14 +25,22 @@ enum class TargetSupport : std::uint8_t { kNone, kCascades, kScripts };
                                                   TargetSupport support, BudgetPhase phase,
                                                   bool can_race);
 
+/// The same for the faults that some verb which writes has not met. No verdict depends on those.
+[[nodiscard]] std::optional<Target> target_for_unmet_writes(const PlanOptions& options,
+                                                            const CampaignSummary& summary);
+
 /// Whether ordinary runs may still bring evidence that no target is left for.
 [[nodiscard]] bool wants_more_seeds(const PlanOptions& options, const CampaignSummary& summary,
                                     BudgetPhase phase);
 
-/// Whether the small programs of one job, which has this `summary`, are behind their share of its
-/// steps. Steps do not depend on the load, so counted runs always get the same programs.
+/// Whether the small programs of one job, which has this `summary`, lack their share of its steps,
+/// or after a default budget their minimum. Steps do not depend on the load, so counted runs always
+/// get the same programs.
 [[nodiscard]] bool wants_small_program(const CampaignOptions& options,
                                        const CampaignSummary& summary, BudgetPhase phase);
+/// Whether they have had fewer steps than their share, even if the budget is used up.
+[[nodiscard]] bool are_small_programs_behind(const CampaignOptions& options,
+                                             const CampaignSummary& summary);
 /// The first few come before all other runs of a timed campaign, since their failures are the
 /// easiest to read.
 [[nodiscard]] bool lacks_first_small_programs(const CampaignOptions& options,
