@@ -108,8 +108,10 @@ RunPlanner::Step RunPlanner::plan_step(std::uint32_t number, const PlannedWorker
   return step;
 }
 
+// One run of a sweep may take a minute, so in a default budget it comes after the ordinary seeds.
 bool RunPlanner::is_sweep_of_nodes_due(BudgetPhase phase) const {
-  if (phase == BudgetPhase::kEarly) return false;
+  if (phase == BudgetPhase::kEarly || (phase == BudgetPhase::kUnderWay && options_.max_time))
+    return false;
   const std::uint64_t earned =
       phase == BudgetPhase::kOvertime ? 0 : ordinary_seeds_ / kSeedsPerSweepOfNodes;
   return sweeps_of_nodes_ < std::max<std::uint64_t>(earned, options_.runs ? 0 : 1);
