@@ -107,6 +107,7 @@ CONTRACTS = [
         "cursors": "snapshot", "atomic": ["put"], "durability": "write", "isolated": True, "updates_keep_ttl": False,
         "consistency": "linearizable", "scope": "all", "watch": ["ordered"]}),
     Row("points", "breaks", LOST, modes=MEMORY, contract={"points": ["compacts"]}),
+    Row("checked-files", "breaks", LOST, modes=MEMORY, contract={"detects_corruption": ["*.sst"]}),
     Row("dictionary", "breaks", LOST, modes=MEMORY,
         contract={"dictionary": {"keys": ["meta"], "values": ["tombstone"], "sizes": [100], "durations": [250]}}),
     Row("siblings", "breaks", LOST, modes=MEMORY, contract={"siblings": True}),

@@ -211,6 +211,7 @@ fn with_field(contract: Contract, name: &str, value: &Value) -> Contract {
         "redelivery_ms" => contract.redelivery(millis(value)),
         "lag_ms" => contract.lag(millis(value)),
         "watch" => contract.watch(&texts(value)),
+        "detects_corruption" => contract.detects_corruption(&texts(value)),
         "points" => contract.points(&texts(value)),
         "dictionary" => contract.dictionary(dictionary(value)),
         "untested" => contract.untested(&texts(value)),
