@@ -16,6 +16,7 @@ import sys
 import tempfile
 from collections.abc import Callable
 from ctypes import byref, c_char_p, c_size_t, c_void_p
+from typing import Any
 
 VALUE = b"the value that was written"
 OPEN_TOKYO_CABINET = """
@@ -53,14 +54,17 @@ class LevelDb:
     """With default options, and a sync for each write. RocksDB has the same functions."""
 
     def __init__(self, folder: pathlib.Path, engine: str = "leveldb") -> None:
-        library = ctypes.CDLL(ctypes.util.find_library(engine))
-        self.function = function = lambda name: getattr(library, f"{engine}_{name}")
+        self.engine, self.library = engine, ctypes.CDLL(ctypes.util.find_library(engine))
+        function = self.function
         for name in ("options_create", "writeoptions_create", "readoptions_create", "open", "get"):
             function(name).restype = c_void_p
         options, self.writing = c_void_p(function("options_create")()), c_void_p(function("writeoptions_create")())
         function("options_set_create_if_missing")(options, 1)
         function("writeoptions_set_sync")(self.writing, 1)
         self.db = c_void_p(self.call("open", options, bytes(folder)))
+
+    def function(self, name: str) -> Any:
+        return getattr(self.library, f"{self.engine}_{name}")
 
     def call(self, name: str, *arguments: object) -> int | None:
         error = c_char_p()
@@ -137,7 +141,7 @@ def leveldb_with_a_put_after_a_full_disk(folder: pathlib.Path) -> object:
     return LevelDb(folder).get(b"acknowledged")
 
 
-def leveldb_with_a_manifest_that_ends_in_zeros(folder: pathlib.Path, engine: str = "leveldb") -> object:
+def open_after_a_torn_manifest(folder: pathlib.Path, engine: str) -> object:
     db = LevelDb(folder, engine)
     db.put(b"key")
     db.close()
@@ -149,8 +153,12 @@ def leveldb_with_a_manifest_that_ends_in_zeros(folder: pathlib.Path, engine: str
     return LevelDb(folder, engine).get(b"key")
 
 
+def leveldb_with_a_manifest_that_ends_in_zeros(folder: pathlib.Path) -> object:
+    return open_after_a_torn_manifest(folder, "leveldb")
+
+
 def rocksdb_with_a_manifest_that_ends_in_zeros(folder: pathlib.Path) -> object:
-    return leveldb_with_a_manifest_that_ends_in_zeros(folder, "rocksdb")
+    return open_after_a_torn_manifest(folder, "rocksdb")
 
 
 def lmdb_with_a_flipped_bit(folder: pathlib.Path) -> object:
