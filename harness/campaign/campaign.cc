@@ -347,7 +347,10 @@ bool Campaign::run_seed(Job& job, Worker& worker, std::uint64_t index) {
       fail(index, job.seed, {RunFailure::Kind::kMisuse, more.error().text});
       return false;
     }
-    if (!*more || (guided_ && planner_.is_late()) || index >= limit_.load()) return true;
+    // A sweep of nodes that follows the last seed has the index after it.
+    const bool is_cut_off =
+        index >= limit_.load() && (has_ended_ || target_of(job.seed) != Target{KindOfRun::kSweep});
+    if (!*more || (guided_ && planner_.is_late()) || is_cut_off) return true;
     if (stopped()) {
       interrupted_ = true;
       return true;
