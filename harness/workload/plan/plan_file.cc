@@ -218,10 +218,7 @@ void read_strategy(JsonMembers<> json, Strategy& strategy) {
 }
 
 void read_file_aim(JsonMembers<> json, FileAim& aim) {
-  if (const JsonNode from = json["from"]) {
-    const std::vector<std::string> names(kFileAimStarts.begin(), kFileAimStarts.end());
-    aim.from = static_cast<FileAim::From>(from.index_in(names));
-  }
+  read_word(json["from"], aim.from, kFileAimStarts);
   json["calls"].read(aim.calls);
   json["phase"].read(aim.phase);
   json["call"].read(aim.call);
@@ -230,10 +227,7 @@ void read_file_aim(JsonMembers<> json, FileAim& aim) {
 
 void read_long_fault(JsonMembers<> json, LongFault& fault) {
   json["kind"].read(fault.kind);
-  if (const JsonNode target = json["target"]) {
-    const std::vector<std::string> names(kLongFaultTargets.begin(), kLongFaultTargets.end());
-    fault.target = static_cast<LongFault::Target>(target.index_in(names));
-  }
+  read_word(json["target"], fault.target, kLongFaultTargets);
   json["pick"].read(fault.pick);
   json["after_events"].read(fault.after_events);
   json["length_ms"].read(fault.length_ms);
