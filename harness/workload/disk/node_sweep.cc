@@ -1,6 +1,7 @@
 #include "harness/workload/disk/node_sweep.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "harness/faults/file_sites.h"
@@ -30,9 +31,9 @@ FileAim aim_at_end_of(std::string phase) {
 
 void NodeSweep::begin(const Plan& plan, const LongFaultOptions& options, const ApiMenu& menu) {
   is_resumed_ = ledger_.seeds_that_owe().contains(plan.seed);
-  if (is_resumed_ && blank_ && blank_->seed == plan.seed) return;
+  if (is_resumed_ && runs_ > 0 && blank_.seed == plan.seed) return;
   blank_ = plan;
-  blank_->turn.reset();
+  blank_.turn.reset();
   options_ = options;
   runs_ = 0;
   survey_.clear();
@@ -45,7 +46,7 @@ void NodeSweep::begin(const Plan& plan, const LongFaultOptions& options, const A
 }
 
 Plan NodeSweep::next() {
-  Plan plan = blank_.value_or(Plan{});
+  Plan plan = blank_;
   set_long_faults(runs_ == 0 ? faults_of_survey() : faults_at_sites(), plan);
   plan.faults = names_of(kinds_of_long_faults(plan));
   ++runs_;
@@ -84,7 +85,7 @@ std::vector<LongFault> NodeSweep::faults_of_survey() const {
 
 std::vector<LongFault> NodeSweep::faults_at_sites() {
   using node_sweep::kWritesMin, node_sweep::kWritesMax;
-  ShapeDraws draws(split_mix(blank_.value_or(Plan{}).seed) + runs_);
+  ShapeDraws draws(split_mix(blank_.seed) + runs_);
   std::size_t count = node_sweep::faults_of_a_run(options_);
   if (const std::size_t owed = ledger_.owed_in(survey_); owed > 0) count = std::min(count, owed);
   std::size_t writes_left = node_sweep::kWritesOfARunMax;
@@ -127,7 +128,7 @@ void NodeSweep::take_survey(const SitesOfNodes& sites, std::size_t calls) {
     for (const std::string& phase : phases_)
       survey_[{FaultKind::kPowerLoss, site_name(phase, kEndOfPhase)}] = 2;
   }
-  ledger_.add_survey(blank_.value_or(Plan{}).seed, survey_);
+  ledger_.add_survey(blank_.seed, survey_);
 }
 
 void NodeSweep::note_run(const SitesOfNodes& sites, std::size_t calls, Coverage& coverage) {

@@ -3,7 +3,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -46,7 +45,7 @@ class NodeSweep {
   void take_survey(const SitesOfNodes& sites, std::size_t calls);
 
   SiteLedger& ledger_;
-  std::optional<Plan> blank_{};
+  Plan blank_{};  // of the seed, without faults or a script
   LongFaultOptions options_{};
   std::vector<std::string> phases_{};  // other than kServingPhase
   bool is_resumed_ = false;
