@@ -201,6 +201,29 @@ const BUGS = {
     await sleep(800);
     return {expected: {client: {id: 'a'}, server: [{id: 'a'}]}, got: {client: rows.a.get(), server}};
   },
+  async '@tanstack/db'() {
+    /** @type {{id: string}[]} */
+    const server = [];
+    const rows = load('@tanstack/db').createCollection(load('@tanstack/query-db-collection').queryCollectionOptions({
+      queryClient: new (load('@tanstack/query-core').QueryClient)({defaultOptions: {queries: {gcTime: Infinity}}}),
+      queryKey: ['rows'],
+      getKey: (/** @type {{id: string}} */ row) => row.id,
+      startSync: true,
+      queryFn: () => sleep(300, [...server]),
+      async onInsert() {
+        server.push({id: 'a'});
+        await rows.utils.refetch();
+        return {refetch: false};
+      },
+    }));
+    rows.subscribeChanges(() => {});
+    await sleep(30);  // the first load is on its way
+    await rows.insert({id: 'a'}).isPersisted.promise;
+    await sleep(1000);
+    const got = rows.has('a');
+    await rows.cleanup();
+    return {expected: true, got};
+  },
   async '@signaldb/sync'() {
     // Its CommonJS build does not start.
     const {SyncManager} = await import(`${process.env.PACKAGES}/node_modules/@signaldb/sync/dist/index.mjs`);
