@@ -167,7 +167,8 @@ std::optional<UnknownReason> first_unknown_reason(const CampaignSummary& summary
                                         listed(unarmed), advice));
   }
   const bool nothing_contended = summary.vacuous == summary.runs;
-  const bool never_inside = interleaves && summary.switches_inside == 0;
+  const bool never_inside =
+      interleaves && summary.switches_inside == 0 && !summary.coverage.has_one_client;
   if (clients == 1 && (nothing_contended || never_inside)) {
     return unknown(kOneClient, "one client cannot contend; use --clients 2 or more");
   }

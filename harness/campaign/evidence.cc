@@ -72,7 +72,8 @@ void add_missing_checks(const CampaignSummary& summary, std::vector<MissingEvide
   if (summary.vacuous == summary.runs) {
     all.push_back({"reads of another client's writes", {{KindOfRun::kCascade}}});
   }
-  if (summary.interleaves && summary.switches_inside == 0 && summary.clients > 1) {
+  if (summary.interleaves && summary.switches_inside == 0 && summary.clients > 1 &&
+      !summary.coverage.has_one_client) {
     all.push_back({"races inside a call", {{KindOfRun::kRace}}});
   }
 }

@@ -85,6 +85,7 @@ Coverage offered_by(Backend& backend, const CampaignOptions& options) {
     add_tolerance(offer, faults_of(options.plan.faults), coverage);
   }
   coverage.is_one_seed = powers.api != nullptr && options.plans_evidence && options.runs == 1;
+  coverage.has_one_client = powers.api != nullptr && options.plan.clients == 1;
   const LongFaultOptions& long_faults = options.plan.long_faults;
   if (long_faults.one_in != 0 && !long_faults.kinds.empty() &&
       std::ranges::count(methods_in(offer_of(powers.api)), ApiVerb::kBegin, &Invocation::verb) >

@@ -71,6 +71,7 @@ void Coverage::merge(const Coverage& other) {
   for (const auto& [level, runs] : other.levels) levels[level] += runs;
   broken_levels.insert(other.broken_levels.begin(), other.broken_levels.end());
   is_one_seed = is_one_seed || other.is_one_seed;
+  has_one_client = has_one_client || other.has_one_client;
   is_strict = is_strict || other.is_strict;
   for (const std::string& gap : other.untested) {
     const auto place = std::ranges::lower_bound(untested, gap);

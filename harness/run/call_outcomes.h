@@ -114,6 +114,9 @@ struct Coverage {
   /// By fault, and then by each site of the store's file calls that was seen: the aimed faults that
   /// have hit it.
   std::map<std::string, std::map<std::string, std::uint64_t>> faults_at_site{};
+  /// The test of a table allows one client at a time, as a library with one writer needs. So it
+  /// owes no race.
+  bool has_one_client = false;
 
   void offer(CallType type) { offered_calls |= 1U << static_cast<unsigned>(type); }
   [[nodiscard]] bool offers(CallType type) const {

@@ -73,7 +73,7 @@ CAUSALCHECK_STORED(Coverage, 0, offered_calls, offered_faults, offers_expiry, ex
                    left_out, decided, decided_by_option, api_errors, is_strict, untested, levels,
                    broken_levels, decided_after_fault, is_one_seed, node_messages, node_calls,
                    burst_calls, burst_overlaps, small_steps, other_steps, points_seen, points_held,
-                   runs_at_point, runs_with_true_point, faults_at_site);
+                   runs_at_point, runs_with_true_point, faults_at_site, has_one_client);
 CAUSALCHECK_STORED(ValueOutcomes, 0, accepted, longest_accepted, refused, shortest_refused);
 CAUSALCHECK_STORED(TestReach, 0, unsupported, cuts_clients_only, faults_above_adapter, on_threads,
                    fails_over, simulated, owns_folder, has_network, has_seeded_threads,

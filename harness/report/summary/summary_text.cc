@@ -204,7 +204,9 @@ std::vector<Untested> not_tested(const CampaignSummary& summary) {
   add_unmet_pairs(summary.coverage, all);
   if (summary.overlaps_inside == 0) {
     all.push_back({"overlapping-calls",
-                   summary.reach.simulated
+                   summary.coverage.has_one_client
+                       ? "races inside the store: the test has one client"
+                   : summary.reach.simulated
                        ? "races inside the store: no two calls overlapped there; put `gated` "
                          "around what it waits for"
                    : summary.reach.on_threads
