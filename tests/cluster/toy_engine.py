@@ -47,8 +47,7 @@ def checkpoint(why):
         empty_log()
     new = os.open(f"{data}/snapshot.new", os.O_WRONLY | os.O_CREAT | os.O_TRUNC)
     step(f"{why}-write", lambda: write(new, values))
-    if bug != f"{why}-does-not-sync":
-        step(f"{why}-sync", lambda: os.fsync(new))
+    step(f"{why}-sync", lambda: os.fsync(new))
     os.close(new)
     os.rename(f"{data}/snapshot.new", f"{data}/snapshot")
     os.fsync(directory)
