@@ -186,6 +186,17 @@ func (a *adapter) isApart(first *store) bool {
 	}
 	before := read(first)
 	_, _ = first.do("A", "put", key, "v")
+	a.endRun()
+	// A store that has kept the key is never opened twice at once, which could damage its files.
+	first, err := a.secondStore()
+	if err != nil {
+		return false
+	}
+	if a.store = first; read(first) != before {
+		a.warn("removing a key", first.removeKey(key))
+		return false
+	}
+	_, _ = first.do("A", "put", key, "v")
 	after := read(first)
 	second, err := a.secondStore()
 	mayLag := first.connects() || first.contract.Consistency == "eventual"

@@ -233,34 +233,47 @@ class ApiAdapter {
     }
   }
 
-  /** Whether a second store does not see a key of the first. That can veto `disposable`, and never grants it. @param {OpenStore} first */
+  /**
+   * Whether no store sees a key of another. That can veto `disposable`, and never grants it. Also returns the store that is then open.
+   * @param {OpenStore} first @returns {Promise<[boolean, OpenStore]>}
+   */
   async #areStoresApart(first) {
     const {table, contract} = first;
     const isDeclared = this.isDisposable || process.env.CAUSALCHECK_DISPOSABLE === '1';
-    if (!table.put || !table.get || (contract.keys === 'number' && !isDeclared)) return true;
+    if (!table.put || !table.get || (contract.keys === 'number' && !isDeclared)) return [true, first];
     const key = contract.keys === 'number' ? 914237061 : `causalcheck${crypto.randomUUID().replaceAll('-', '')}`;
     const value = {bytes: {$bytes: '76'}, number: 1}[String(contract.values)] ?? 'v';
     // The runs make the same calls, and report their errors and soft assertions.
     const attempt = (/** @type {() => unknown} */ call) => Promise.resolve().then(call).catch(() => null);
     const read = async (/** @type {OpenStore} */ store) => JSON.stringify(await attempt(() => store.call(['A', 'get', 'v', [key]])));
+    const put = (/** @type {OpenStore} */ store) => attempt(() => store.call(['A', 'put', '-', [key, value]]));
+    const remove = (/** @type {OpenStore} */ store) => attempt(async () => removeKey(await store.tableFor('A', null), key));
     const before = await read(first);
-    await attempt(() => first.call(['A', 'put', '-', [key, value]]));
+    await put(first);
+    strays.takeSoft();
+    await this.#close(first);
+    // A store that has kept the key is never opened twice at once, which could damage its files.
+    first = await this.#open({}, '');
+    if (await read(first) !== before) {
+      await remove(first);
+      return [false, first];
+    }
+    await put(first);
     const after = await read(first), mayLag = Boolean(table.connect || contract.consistency === 'eventual');
     strays.takeSoft();
     // Two stores that cannot be open at once share a file or a port.
     const second = await this.#open({}, '').catch(() => undefined);
     const areApart = second !== undefined && await read(second) === before && (mayLag || await read(first) === after);
-    await attempt(async () => removeKey(await first.tableFor('A', null), key));
-    if (second && !areApart) await attempt(async () => removeKey(await second.tableFor('A', null), key));
+    await remove(first);
+    if (second && !areApart) await remove(second);
     strays.takeSoft();
     await this.#close(second);
-    return areApart;
+    return [areApart, first];
   }
 
   /** The first calls of the store. They come after hello, so that a hang or an exit in them can be shown as calls. */
   async #probe() {
-    const store = await this.#open({}, ''), {table} = store;
-    const apart = await this.#areStoresApart(store);
+    const [apart, store] = await this.#areStoresApart(await this.#open({}, '')), {table} = store;
     const synchronous = Boolean(table.get) && await answersAtOnce(store) && !table.operations && !table.enqueue
       && !types.isAsyncFunction(table.transact);  // its calls overlap, so the model alone shows no isolation
     strays.takeSoft();

@@ -102,6 +102,20 @@ class Campaigns(OwnershipTest):
         self.assertRegex(json.dumps(self.fuzz()["not_tested"]), "clear.*disposable")
         self.expect_unharmed()
 
+    def test_a_store_that_keeps_its_data_is_never_open_twice(self) -> None:
+        self.write("adapter.py", PYTHON.replace("def make(env):", "def make(env):\n    os.mkdir('lock') if not os.path.exists('lock') else os.mkdir('twice')")
+                   .replace("def close():", "def close():\n        os.rmdir('lock')"))
+        for options in "{}", "{disposable: true}":
+            self.adapter("""() => {
+              fs.mkdirSync(fs.existsSync('lock') ? 'twice' : 'lock');
+              const store = saved();
+              return {...store, close() { store.close(); fs.rmdirSync('lock'); }};
+            }""", options)
+            self.fuzz("--runs 3")
+        self.fuzz("--runs 3", command="python3 adapter.py")
+        self.assertFalse((self.folder / "twice").exists())
+        self.expect_unharmed()
+
     def test_data_vetoes_the_declaration(self) -> None:
         for make in ("() => saved()", "({draw}) => (draw('file', [false, true]) ? saved() : fromMap(new Map()))",
                      "() => { const part = saved(); return {...fromMap(new Map()), close: part.close, "

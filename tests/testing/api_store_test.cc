@@ -166,9 +166,11 @@ TEST(ApiStore, AStoreOfTheUserKeepsItsDataAndGetsNoOther) {
   for (const bool is_declared : {false, true}) {
     const Data data = std::make_shared<Data::element_type>();
     (*data)["a"] = {"mine"};
-    const auto make = [data, is_declared](ApiEnvironment& environment) {
+    const auto open = std::make_shared<int>();
+    const auto make = [&](ApiEnvironment& environment) {
+      EXPECT_EQ(open.use_count(), 1) << "the store is open twice at once";
       ApiTable table = table_over(data, environment, ApiBug::kNone);
-      table.verbs["clear"] = [data](const Arguments&) {
+      table.verbs["clear"] = [data, open](const Arguments&) {
         data->clear();
         return Datum();
       };

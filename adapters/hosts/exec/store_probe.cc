@@ -39,8 +39,8 @@ void probe_store(ExecChannel& channel, std::chrono::nanoseconds start_time, Exec
   std::optional<StoreLock> turn;
   if (is_declared && !hello.in_folder)
     turn.emplace(StoreLock::Mode::kProbe, std::chrono::seconds(10));
-  // It opens two stores, and hello has opened one.
-  const std::chrono::nanoseconds wait = channel.stretched(RunInfo{}.call_timeout + 4 * start_time);
+  // It opens three stores, and hello has opened one.
+  const std::chrono::nanoseconds wait = channel.stretched(RunInfo{}.call_timeout + 6 * start_time);
   const Result<ExecFrame> answer = ask_for_probe(channel, wait);
   bool is_apart = is_declared || hello.in_folder;
   if (answer.has_value()) {

@@ -40,13 +40,18 @@ bool are_stores_apart(const MakeApiTable& make, const TableOffer& offer, bool is
       has_numbers ? Datum::of_number(kProbeNumber) : Datum("causalcheck" + std::to_string(now));
   const Datum value = plain_value(offer.contract.values, 1);
   const Invocation get{ApiVerb::kGet, {}, Datum::of_list({key})};
+  const Invocation put{ApiVerb::kPut, {}, Datum::of_list({key, value})};
+  note_unreported(OpenApiStore(make, {}).call(put));
+  // A store that has kept the key is never opened twice at once, which could damage its files.
   OpenApiStore one(make, {});
-  note_unreported(one.call({ApiVerb::kPut, {}, Datum::of_list({key, value})}));
-  bool are_apart = false;
-  try {
-    are_apart = OpenApiStore(make, {}).call(get).result != value;
-  } catch (...) {
-    are_apart = false;  // two stores that cannot be open at once share a file or a port
+  bool are_apart = one.call(get).result != value;
+  if (are_apart) {
+    note_unreported(one.call(put));
+    try {
+      are_apart = OpenApiStore(make, {}).call(get).result != value;
+    } catch (...) {
+      are_apart = false;  // two stores that cannot be open at once share a file or a port
+    }
   }
   if (const auto removal = StoreAccess::recorded_in(offer).removal_of(key)) {
     static_cast<void>(one.call(*removal));

@@ -262,9 +262,15 @@ class _ApiAdapter(_Adapter):
 
         before = read(first)
         first.stretch([["A", "put", "-", [key, value]]])
+        take_unhandled()
+        self.end_run()
+        first = self.open_store = self.new_store({})
         after, stores = read(first), [first]
-        with contextlib.suppress(*Outcomes.caught):  # two stores that cannot be open at once share a file or a port
-            stores.append(self.new_store({}))
+        if after == before:  # a store that has kept the key is never opened twice at once, which could damage its files
+            first.stretch([["A", "put", "-", [key, value]]])
+            after = read(first)
+            with contextlib.suppress(*Outcomes.caught):  # two stores that cannot be open at once share a file or a port
+                stores.append(self.new_store({}))
         may_lag = bool(table.get("connect")) or contract.get("consistency") == "eventual"
         are_apart = len(stores) == 2 and read(stores[1]) == before and (may_lag or read(first) == after)
         for store in stores[:1] if are_apart else stores:

@@ -110,17 +110,27 @@ impl<'a> Adapter<'a> {
 
     pub fn probe(&mut self) -> Result<Value> {
         let store = self.start_run(None, &Value::Null)?;
-        Ok(object! {"api": object! {"apart": !store.table().is_map() || self.is_apart(&store)?}})
+        Ok(object! {"api": object! {"apart": !store.table().is_map() || self.is_apart(store)?}})
     }
 
     /// Whether a second store does not see a key of the first. That can veto `disposable`, and never grants it.
     /// It ignores the errors of put and get, because the runs make the same calls and report them.
-    fn is_apart(&mut self, first: &Store) -> Result<bool> {
-        let (key, env) = (fresh_name(), self.temporary_env()?);
+    fn is_apart(&mut self, first: Arc<Store<'a>>) -> Result<bool> {
+        let key = fresh_name();
         let read = |store: &Store| store.ask("A", "get", &[key.as_str().into()]).unwrap_or_default();
-        let before = read(first);
-        drop(first.ask("A", "put", &[key.as_str().into(), "v".into()]));
-        let after = read(first);
+        let put = |store: &Store| drop(store.ask("A", "put", &[key.as_str().into(), "v".into()]));
+        let before = read(&first);
+        put(&first);
+        drop(first);
+        self.end_run();
+        // A store that has kept the key is never opened twice at once, which could damage its files.
+        let first = &self.start_run(None, &Value::Null)?;
+        if read(first) != before {
+            self.warn("removing a key", first.remove_key(&key));
+            return Ok(false);
+        }
+        put(first);
+        let (after, env) = (read(first), self.temporary_env()?);
         // Two stores that cannot be open at once share a file or a port. Tests often unwrap that error.
         let second = error_on_panic(|| Store::new(self.open, env)).ok();
         let may_lag = first.connects || first.contract["consistency"].text() == "eventual";

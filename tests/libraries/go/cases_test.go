@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -202,8 +203,13 @@ func TestResume(t *testing.T) {
 // All its stores share the folder "data". The bug is to call that disposable.
 func TestShared(t *testing.T) {
 	path := func(key string) string { return "data/" + strings.NewReplacer("%", "%%", "/", "%-").Replace(key) }
+	var open atomic.Int32
 	cc.Check(t, cc.Options{Disposable: hasBug}, func(*cc.Env) (cc.Table[string, []byte], error) {
+		if open.Add(1) > 1 {
+			_ = os.Mkdir("data/open-twice", 0o700)
+		}
 		return cc.Table[string, []byte]{
+			Close:    func() error { open.Add(-1); return nil },
 			Put:      func(key string, value []byte) error { return os.WriteFile(path(key), value, 0o600) },
 			Get:      cc.Found(func(key string) ([]byte, error) { return os.ReadFile(path(key)) }, os.ErrNotExist),
 			Delete:   func(key string) error { return os.RemoveAll(path(key)) },

@@ -154,8 +154,12 @@ fn shared() {
         }
     }
     let test = if has_bug() { Test::new().disposable() } else { Test::new() };
+    let open = Arc::new(());
     test.check(|_| {
-        Ok(Table::exclusive(())
+        if Arc::strong_count(&open) > 1 {
+            fs::create_dir_all("data/open-twice")?;
+        }
+        Ok(Table::exclusive(Arc::clone(&open))
             .text()
             .put(|_, key, value| on_file(key, |path| fs::write(path, value)).map(drop))
             .get(|_, key| on_file(key, fs::read))
