@@ -6,6 +6,7 @@
 #include <span>
 #include <utility>
 
+#include "checker/history.h"
 #include "checker/model/model.h"
 #include "checker/visible.h"
 
@@ -124,6 +125,9 @@ std::string outcome_text(const ApiCall& call) {
 
 std::string call_text(const ApiCall& call, bool stores_null) {
   const Invocation& made = call.invocation;
+  if (made.verb == ApiVerb::kReconnect && call.reply.result.is_false() &&
+      made.arguments.at(0).text() == client_label(call.client))
+    return "reconnect()";
   std::string text = invocation_text(made);
   if (made.handle != 0) text = handle_name(made.handle) + " = " + text;
   if (!call.reply.is_ok()) return text + outcome_text(call);

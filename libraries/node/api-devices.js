@@ -115,7 +115,7 @@ async function devices(backend, start, {restarts = true, ...contract} = {}) {
   const sample = new Application('sample', {}, backend, start);
   const verbs = await tableOf(sample);
   await sample.close();
-  return {...verbs, connect, close, contract: {...(await sample.table).contract, ...contract}};
+  return {...verbs, connect, close, contract: {...(await sample.table).contract, ...contract, restarts}};
 }
 
 module.exports = {devices};

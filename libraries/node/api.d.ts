@@ -53,7 +53,7 @@ export interface Contract {
   stable_results?: boolean;
   /** What the links between `nodes` promise. By default messages may be late, lost, reordered and duplicated. */
   links?: 'datagram' | 'ordered' | 'at-least-once' | 'reliable' | 'fifo' | 'tcp';
-  /** False: `nodes` cannot recover from a crash, or `devices` from a restart. */
+  /** False: `nodes` cannot recover from a crash, or `devices` from a restart. True: with `connect`, a client may reconnect between any two calls. */
   restarts?: boolean;
   /** A crash of one of `nodes` may undo the changes of its `kept` since its last finished sync. */
   kept_needs_sync?: boolean;

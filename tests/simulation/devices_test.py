@@ -29,6 +29,12 @@ class Devices(SimulationCase):
                 self.breaks(f"BUG={bug} {OUTBOX}", "--jobs 1")
                 self.holds(f"BUG={bug} RESTARTS=no {OUTBOX}", "--runs 50 --jobs 1")
 
+    def test_a_restart_right_after_a_write_keeps_it_from_the_other_devices(self) -> None:
+        found = self.breaks(f"BUG=idle-after-restart {OUTBOX}", f"--jobs 1 --small-first no {UNTIMED}")
+        self.assertRegex(self.read(f"{found['artifact']}/shrunk/report.txt"), r"(?s)convergence breaks.*put\(.*reconnect\(\)")
+        self.assert_replays(f"{found['artifact']}/shrunk")
+        self.holds(f"BUG=idle-after-restart RESTARTS=no {OUTBOX}", "--runs 50 --jobs 1")
+
     def test_a_write_that_is_sent_again_undoes_a_newer_one(self) -> None:
         self.breaks(f"BUG=applies-twice {OUTBOX}", "--jobs 1 --faults drop-answer")
 

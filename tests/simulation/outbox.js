@@ -19,11 +19,12 @@ function newBackend() {
 
 function start({backend, storage, every}) {
   let state = {rows: new Map(), outbox: []};
+  let hasNews = BUG !== 'idle-after-restart';
   const loaded = storage.getItem('state').then((stored) => void (state = stored ?? state));
   const save = () => storage.setItem('state', BUG === 'outbox-not-kept' ? {...state, outbox: []} : state);
   every(20, async () => {
     await loaded;
-    const sent = [...state.outbox];
+    const sent = hasNews ? [...state.outbox] : [];
     if (sent.length > 0) await backend[BUG === 'misspells' ? 'pusch' : 'push'](sent);
     state.rows = await backend.pull();
     state.outbox = state.outbox.slice(BUG === 'empties-outbox' ? Infinity : sent.length);
@@ -32,6 +33,7 @@ function start({backend, storage, every}) {
   return {
     async put(key, value) {
       await loaded;
+      hasNews = true;
       state.outbox.push({id: Math.random(), key, value});
       await save();
     },

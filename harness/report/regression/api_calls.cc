@@ -25,7 +25,8 @@ constexpr std::size_t kDirectCallsMax = 60;
 std::string_view obstacle_in(const ApiCall& call, const TableOffer& offer) {
   const ApiVerb verb = call.invocation.verb;
   if (verb == ApiVerb::kWait) return "the clock that CausalCheck moves";
-  if (verb == ApiVerb::kReconnect) return "session tokens";
+  if (verb == ApiVerb::kReconnect)
+    return offer.takes_tokens == true ? "session tokens" : "new connections";
   if (call.invocation.closes_while_busy()) return "a close beside other calls";
   if (offer.contract.has_stable_results && is_defect(call.reply))
     return "a check of earlier results";

@@ -586,6 +586,7 @@ std::size_t draw_api_script(const PlanOptions& options, const ApiMenu& menu, Pla
   if (plan.script.empty()) {
     plan.script.push_back({.verb = Verb::kInvoke, .invocation = {ApiVerb::kClose}});
   }
+  draw_reconnects(menu.offer, plan);
   draw_kept_connections(menu.offer, plan);
   plan.events = static_cast<std::uint32_t>(plan.script.size());
   plan.store = menu.contract.is_owned ? StoreNeed::kDisposable : StoreNeed::kAny;

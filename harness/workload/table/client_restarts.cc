@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/plan/shape_draws.h"
@@ -17,6 +18,24 @@ constexpr std::uint32_t kClientRestartsMax = 4;
 bool restarts_client(const ScriptEntry& entry) {
   return entry.kind == ScriptEntry::Kind::kFault &&
          entry.faults.front().kind == FaultKind::kRestartClient;
+}
+
+ScriptEntry reconnect_of(const std::string& client) {
+  return {.verb = Verb::kInvoke,
+          .client = client,
+          .invocation = {ApiVerb::kReconnect, {}, Datum::of_list({client})}};
+}
+
+/// The places in `script` at which a client has just written and makes its next call.
+std::vector<std::size_t> calls_after_writes(const CallScript& script) {
+  std::vector<std::size_t> places;
+  std::map<std::string, bool> has_written;
+  for (std::size_t i = 0; i < settle_in(script); ++i) {
+    if (!script[i].is(Verb::kInvoke)) continue;
+    if (std::exchange(has_written[script[i].client], row_of(script[i].invocation.verb).writes))
+      places.push_back(i);
+  }
+  return places;
 }
 
 /// Without real time, watches and the user's operations are checked only for the drawn clients.
@@ -51,6 +70,29 @@ void restart_clients(const model::Contract& contract, Plan& plan) {
       --left;
       successors[drawn] = client_label(plan.clients++);
     }
+    plan.script.push_back(std::move(entry));
+  }
+}
+
+// A restart matters while the client still has a write to send or to save. A new connection would
+// end the client's handles and its open calls, so scripts with those get none.
+void draw_reconnects(const TableOffer& offer, Plan& plan) {
+  if (!offer.connects || offer.network || !offer.takes_tokens.has_value() ||
+      !offer.json["contract"]["restarts"].is_true())
+    return;
+  ShapeDraws draws(split_mix(plan.seed) + 47);
+  const bool is_plain = std::ranges::all_of(plan.script, [](const ScriptEntry& entry) {
+    return entry.invocation.handle == 0 && entry.start == 0;
+  });
+  if (is_plain && !has_hold(plan.script) && draws.one_in(2)) {
+    const std::vector<std::size_t> places = calls_after_writes(plan.script);
+    for (std::uint32_t i = 0; i < kClientRestartsMax && !places.empty(); ++i)
+      plan.script[draws.pick(places)].reconnects = true;
+  }
+  // As a call, the reconnect shows in the history and in a counterexample.
+  for (ScriptEntry& entry : std::exchange(plan.script, {})) {
+    if (is_plain && std::exchange(entry.reconnects, false))
+      plan.script.push_back(reconnect_of(entry.client));
     plan.script.push_back(std::move(entry));
   }
 }
