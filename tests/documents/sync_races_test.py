@@ -65,6 +65,11 @@ class SyncRaces(ProgramTest):
         self.fuzz("peers", "--runs 4 --strict --untested partial-sync", 0)
         self.fuzz("peers correct custom", "--runs 8 --strict --faults heavy", 0)
 
+    def test_a_default_budget_goes_on_until_each_document_has_had_a_run(self) -> None:
+        fuzz = f"causalcheck fuzz 'sync:{SOURCE}/tests/documents/log.mjs' {FUZZ}"
+        self.assertRegex(self.sh(f"{fuzz} --runs 2"), r"not tested +document ")
+        self.assertNotRegex(self.sh(f"{fuzz} --time 1ms --max-time 1h"), r"not tested +document ")
+
     def test_a_row_that_is_listed_twice(self) -> None:
         self.assertIn("no-duplicates breaks", self.fuzz("peers doubles", "--runs 10 --shrink-time 0 --out out", 1))
         self.assertIn("no-duplicates breaks", self.sh("causalcheck check out/*/history.jsonl", 1))

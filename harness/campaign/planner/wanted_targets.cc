@@ -37,6 +37,14 @@ bool awaits_point(const Coverage& coverage) {
                              [&](const auto& gap) { return !declares_gap(coverage, gap.first); });
 }
 
+/// A sync engine has no targeted runs, so only more seeds reach its other documents and edits.
+bool awaits_document(const CampaignSummary& summary) {
+  const Coverage& coverage = summary.coverage;
+  return summary.clients == 0 && std::ranges::any_of(coverage.decided_by_option, [&](auto& one) {
+           return one.second == 0 && !declares_gap(coverage, one.first);
+         });
+}
+
 std::vector<WantedTarget> for_missing_evidence(const PlanOptions& options,
                                                const CampaignSummary& summary, bool is_table,
                                                bool is_counted) {
@@ -108,6 +116,7 @@ bool wants_more_seeds(const PlanOptions& options, const CampaignSummary& summary
   const bool is_overtime = phase == BudgetPhase::kOvertime;
   const bool lacks_evidence =
       std::ranges::any_of(missing_evidence(summary), &MissingEvidence::is_required) ||
+      (is_overtime && awaits_document(summary)) ||
       // One more run of a cluster takes half a minute, and has only some of the verbs.
       (is_overtime && !options.long_faults.in_sequence &&
        !faults_with_unmet_writes(summary).empty());
