@@ -8,6 +8,9 @@ namespace causalcheck {
 inline constexpr std::string_view kWithManyKeys = ", many keys";
 /// Ends that of a wrong result that needs faults or a race.
 inline constexpr std::string_view kNotReduced = ", not reduced";
+/// Ends that of a failure to open a store in a folder that has taken no write yet. So a user who
+/// accepts a crash in the first open does not accept the loss of a store with data.
+inline constexpr std::string_view kOfNewStore = ", a new store";
 /// Begins an element of Violation::needed_faults that says which file call an I/O error has met.
 inline constexpr std::string_view kFailedFileCall = "a failed ";
 

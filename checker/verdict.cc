@@ -185,10 +185,12 @@ std::string fingerprint(const Violation& violation) {
 }
 
 bool has_fingerprint(const Violation& violation, std::string_view digits) {
-  // A bug of small stores may show in a large one, in a form that cannot be reduced.
+  // A bug of small stores may show in a large one, in a form that cannot be reduced. And a store
+  // that does not open with data may also fail to open without any.
   std::string_view cause = violation.cause;
-  if (cause.ends_with(kWithManyKeys)) {
-    cause.remove_suffix(kWithManyKeys.size());
+  for (const std::string_view suffix : {kWithManyKeys, kOfNewStore}) {
+    if (!cause.ends_with(suffix)) continue;
+    cause.remove_suffix(suffix.size());
     if (fingerprint({to_string(violation.guarantee), cause}) == digits) return true;
   }
   if (fingerprint_of_failed_file_call(violation) == digits) return true;

@@ -4,6 +4,7 @@
 #include <array>
 #include <sstream>
 
+#include "checker/cause_marks.h"
 #include "checker/model/table_offer.h"
 
 namespace causalcheck {
@@ -69,6 +70,13 @@ std::string unanswered_method(const History& history) {
   return method;
 }
 
+bool is_new_folder(const History& history) {
+  return !history.api_calls.empty() && offer_in(history).is_in_folder &&
+         std::ranges::none_of(history.api_calls, [](const ApiCall& call) {
+           return row_of(call.invocation.verb).writes && call.reply.is_ok();
+         });
+}
+
 }  // namespace
 }  // namespace failure_cause
 
@@ -129,6 +137,8 @@ std::string cause_of_failure(const FaultWindow& failure, const History& history)
   if (where.empty() && failure.kind != "store-crash") where = " in recovery";
   if (where.empty() && says_little && !is_on_network(history))
     where = " in " + failure_cause::unanswered_method(history);
+  if (failure.kind == "failed-recovery" && failure_cause::is_new_folder(history))
+    where += kOfNewStore;
   return message.empty() ? std::string() : gist_of_error(report.empty() ? message : report) + where;
 }
 
