@@ -105,6 +105,10 @@ class PlantedBugs(EndpointCase):
         for words in "", "simulated":
             self.find(f"commits-twice {words}", "drop-answer")
 
+    def test_a_late_request_that_needs_a_pause_is_shrunk(self):
+        fuzz = f"fuzz 'exec:{PROBE} retries' --faults late-request --kind small-program --seed 1 --runs 2000 --jobs 1 {UNTIMED}"
+        self.assertLessEqual(len(self.calls_of(self.result(fuzz, 1)["violations"][0]["artifact"] + "/shrunk")), 3)
+
     def test_a_vacuum_that_a_pause_outlasts(self):
         self.find("short-grace", "pause")
 

@@ -283,8 +283,9 @@ std::optional<Replays> ScriptTrials::try_schedules(Plan plan, std::uint32_t roun
   const ShrinkBudget::Mark began = budget_.now();
   if (fails(plan)) return Replays{1, 1};
   // A random schedule injects its faults early, and would miss one that came late in a long run.
+  // It would also miss the one pause that lets the late request of a held call take effect.
   if (const auto& known = best_ ? best_->plan.choices : first_choices_;
-      known && known != plan.choices && (best_ || plan.interrupts_calls)) {
+      known && known != plan.choices && (best_ || plan.interrupts_calls || has_hold(plan.script))) {
     plan.choices = known;
     if (fails(plan)) return Replays{1, best_ ? static_cast<std::uint32_t>(tries_ / fails_) : 1};
   }
