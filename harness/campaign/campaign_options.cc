@@ -97,7 +97,9 @@ Attempt<void> validate(const CampaignOptions& options) {
   }
   if (options.time && options.time->count() <= 0) return refuse("the time must not be zero");
   if (options.max_time && (!options.time || *options.max_time < *options.time)) {
-    return refuse("--max-time needs a time limit that is no longer than itself");
+    return refuse(
+        "--max-time needs a time limit that is no longer than itself; add --time, or leave out "
+        "--runs");
   }
   return {};
 }
