@@ -246,11 +246,11 @@ class WholeLife(DiskTest):
         self.sh(f"causalcheck replay {self.artifact(result)} --times 1", 1)
 
     def test_a_known_failure_in_the_first_open_does_not_hide_the_same_error_of_a_store_with_data(self) -> None:
-        backend, flags = f"exec:{sys.executable} -S {SOURCE}/tests/folder/magic_store.py", "--faults crash --kind crash-images --seed 1 --events 5"
-        found = self.campaign(f"'{backend}'", f"{flags} --runs 10", 1)["violations"][0]
+        backend, flags = f"{sys.executable} -S {SOURCE}/tests/folder/magic_store.py", "--faults crash --kind crash-images --seed 1 --events 5"
+        found = self.campaign(backend, f"{flags} --runs 10", 1)["violations"][0]
         self.write("known", f"{found['fingerprint']} 2999-01-01 the first open\n")
-        self.campaign(f"'{backend}'", f"{flags} --runs 10 --known known", 0)
-        self.campaign(f"'{backend} rewrites'", f"{flags} --runs 100 --known known", 1)
+        self.campaign(backend, f"{flags} --runs 10 --known known", 0)
+        self.campaign(f"{backend} rewrites", f"{flags} --runs 100 --known known", 1)
 
     def test_a_known_failure_to_open_does_not_hide_the_other_images(self) -> None:
         result = self.campaign(engine("half-created"), "--faults crash --kind crash-images --seed 1 --runs 5 --events 10 --keep-going", 1)

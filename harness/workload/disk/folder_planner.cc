@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "checker/cause_marks.h"
 #include "checker/model/open_transactions.h"
 #include "checker/model/table_offer.h"
 #include "harness/store/parsed_offers.h"
@@ -62,6 +63,15 @@ std::vector<std::vector<std::size_t>> cases_by_image(const std::vector<ImageCase
 std::string without_digits(std::string text) {
   std::erase_if(text, [](char c) { return c >= '0' && c <= '9'; });
   return text;
+}
+
+/// Like a fingerprint, it tells a new store that does not open from one with data. Empty if the
+/// store has opened.
+std::string cause_of_refusal(const std::string& refusal, const ImageCase& fault,
+                             const CallScript& calls) {
+  const std::size_t returned = fault.calls - (fault.is_in_call && fault.calls > 0 ? 1 : 0);
+  const bool is_new = std::ranges::none_of(std::span(calls).first(returned), &ScriptEntry::writes);
+  return refusal.empty() || !is_new ? refusal : refusal + std::string(kOfNewStore);
 }
 
 bool has_old_store(const PlanOptions& options, const Plan& plan) {
@@ -468,8 +478,12 @@ Result<std::optional<std::size_t>> FolderPlanner::find_suspect(
       if (reading.has_error()) return reading.error();
       may_be_closed = may_be_closed || in_new_process || reading->has_error;
       if (!in_new_process) refusal = without_digits(reading->refusal);
-      if (known_refusals_.contains(refusal)) break;
-      const Result<FlawedCase> flawed = worst_case(cases_, cases, *reading, judge);
+      std::vector<std::size_t> unknown = cases;
+      std::erase_if(unknown, [&](std::size_t i) {
+        return known_refusals_.contains(cause_of_refusal(refusal, cases_[i], script_.calls));
+      });
+      if (unknown.empty()) break;
+      const Result<FlawedCase> flawed = worst_case(cases_, unknown, *reading, judge);
       // The user's model needs an open store, which an earlier image may have taken away.
       if (flawed.has_error() && !may_be_closed)
         return Error(flawed.error().code, "the model failed: " + flawed.error().text);
@@ -478,7 +492,7 @@ Result<std::optional<std::size_t>> FolderPlanner::find_suspect(
       if (!in_new_process) continue;
       worst = flawed->flaw;
       suspect = flawed->number;
-      suspect_refusal_ = refusal;
+      suspect_refusal_ = cause_of_refusal(refusal, cases_[*suspect], script_.calls);
     }
     ++news_[static_cast<std::size_t>(cases_[cases.front()].kind)].images;
     if (lacks_images()) --images_required_;
