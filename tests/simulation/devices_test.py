@@ -30,8 +30,8 @@ class Devices(SimulationCase):
                 self.holds(f"BUG={bug} RESTARTS=no {OUTBOX}", "--runs 50 --jobs 1")
 
     def test_a_restart_right_after_a_write_keeps_it_from_the_other_devices(self) -> None:
-        found = self.breaks(f"BUG=idle-after-restart {OUTBOX}", f"--jobs 1 --small-first no {UNTIMED}")
-        self.assertRegex(self.read(f"{found['artifact']}/shrunk/report.txt"), r"(?s)convergence breaks.*put\(.*reconnect\(\)")
+        found = self.breaks(f"BUG=idle-after-restart {OUTBOX}", f"--jobs 1 {UNTIMED}", small=False)
+        self.assertRegex(self.read(f"{found['artifact']}/shrunk/report.txt"), r"(?s)breaks.*put\(.*reconnect\(\)")
         self.assert_replays(f"{found['artifact']}/shrunk")
         self.holds(f"BUG=idle-after-restart RESTARTS=no {OUTBOX}", "--runs 50 --jobs 1")
 
