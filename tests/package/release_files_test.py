@@ -72,15 +72,27 @@ class ReleaseFiles(ReleaseTest):
             self.sh(tsc, code)
 
 
-class Servers(ClusterTest):
-    def test_each_file_simulates_a_server_and_replays_it_from_another_place(self) -> None:
-        cluster = self.toy(nodes=1, adapter="PYTHONPATH=. python3 -B toy_table.py")
-        self.env["TOY"] = "no-fsync"
+class EachFile(ClusterTest):
+    def programs(self):
+        """Unpacks each release file that has the program into `here`, and yields its path there."""
         for file, unpack in (("*.tar.gz", "tar -xf $file -C here"), ("*.tgz", "tar -xf $file -C here"),
                              ("*.whl", "python3 -m zipfile -e $file here; chmod -R +x here"), ("_*.deb", "dpkg-deb -x $file here")):
-            with self.subTest(file):
-                self.sh(f"rm -rf here 'far away' causalcheck-out; mkdir here; file=$(ls '{os.environ['RELEASE_FILES']}'/causalcheck{file}); {unpack}")
-                program = self.sh("cd here; find . -path '*/bin/causalcheck'").strip()
+            self.sh(f"rm -rf here 'far away' causalcheck-out; mkdir here; file=$(ls '{os.environ['RELEASE_FILES']}'/causalcheck{file}); {unpack}")
+            yield self.sh("cd here; find . -path '*/bin/causalcheck'").strip()
+
+    def test_it_serves_s3_to_a_table(self) -> None:
+        for program in self.programs():
+            with self.subTest(program):
+                library = self.sh("dirname $PWD/$(find here -path '*/python/causalcheck')").strip()
+                fuzz = f"here/{program} fuzz 'exec:python3 {SOURCE}/tests/s3_endpoint/probe.py flag retries' --s3 --seed 1 --jobs 1"
+                self.sh(f"{fuzz} --runs 3", PYTHONPATH=library)
+                self.assertIn("applied twice", self.sh(f"{fuzz} --runs 2000 --faults late-request --kind small-program {FIND_ONLY}", 1, PYTHONPATH=library))
+
+    def test_it_simulates_a_server_and_replays_it_from_another_place(self) -> None:
+        cluster = self.toy(nodes=1, adapter="PYTHONPATH=. python3 -B toy_table.py")
+        self.env["TOY"] = "no-fsync"
+        for program in self.programs():
+            with self.subTest(program):
                 self.sh(f"here/{program} fuzz {cluster} --simulate --vary none --events 240 --faults power-loss --seed 1 --runs 5 {FIND_ONLY}", 1)
                 said = self.sh(f"mv here 'far away'; 'far away'/{program} replay causalcheck-out/cluster*", 1)
                 self.assertIn("identical history, byte for byte", said)
