@@ -191,6 +191,7 @@ fn with_field(contract: Contract, name: &str, value: &Value) -> Contract {
         "keys" => contract.keys(&texts(value)),
         "values" => contract.values(word(value, &[Values::Text, Values::Bytes])),
         "siblings" => contract.siblings(value.is_true()),
+        "restarts" => contract.restarts(value.is_true()),
         "concurrent_close" => contract.concurrent_close(value.is_true()),
         "sorted" => contract.sorted(value.is_true()),
         "ranges" => contract.ranges(&texts(value)),
