@@ -273,7 +273,10 @@ TEST_P(UserStore, IsLeftAsItWasByAKilledProgramAndTheNextOneCleansUp) {
 
 TEST_P(UserStore, TakesTwoProgramsAtOnce) {
   StartedProgram first(command("fuzz '" + spec() + "' --time 1h > log 2>&1"));
-  ASSERT_TRUE(first.comes_to([&] { return !ours_in(place()).empty(); })) << out_.read("log");
+  // Until its runs are under way, it makes and removes other stores.
+  ASSERT_TRUE(first.comes_to([&] {
+    return !ours_in(place()).empty() && out_.read("log").find(" events/s") != std::string::npos;
+  })) << out_.read("log");
   const std::vector<std::string> of_first = ours_in(place());
   expect_holds("fuzz '" + spec() + "' --seed 1 --runs 2");
   EXPECT_EQ(ours_in(place()), of_first);
