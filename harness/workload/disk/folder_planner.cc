@@ -69,9 +69,10 @@ std::string without_digits(std::string text) {
 /// store has opened.
 std::string cause_of_refusal(const std::string& refusal, const ImageCase& fault,
                              const CallScript& calls) {
+  if (refusal.empty()) return {};
   const std::size_t returned = fault.calls - (fault.is_in_call && fault.calls > 0 ? 1 : 0);
   const bool is_new = std::ranges::none_of(std::span(calls).first(returned), &ScriptEntry::writes);
-  return refusal.empty() || !is_new ? refusal : refusal + std::string(kOfNewStore);
+  return is_new ? refusal + std::string(kOfNewStore) : refusal;
 }
 
 bool has_old_store(const PlanOptions& options, const Plan& plan) {
