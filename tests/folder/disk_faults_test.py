@@ -143,6 +143,18 @@ class IoErrors(DiskTest):
         self.campaign(f"{log} early", f"{flags} --runs 100 --claim linearizable", 1)
         self.assertIn("reads of data that is not yet durable", str(self.campaign(f"{log} early", f"{flags} --runs 4", 0)["not_tested"]))
 
+    def test_the_store_is_read_after_its_last_recovery(self) -> None:
+        self.write("log.py", LOG)
+        ends_with_recovery = 0
+        for seed in range(1, 7):
+            self.campaign(f"{sys.executable} -S log.py", f"--faults io-error --kind io-errors --seed {seed} --events 30 --history run.jsonl", 0)
+            lines = [json.loads(line) for line in self.read("run.jsonl").splitlines()]
+            steps = [line.get("method", line.get("fault")) for line in sorted(lines[1:], key=lambda line: line["start"])]
+            after = " ".join(steps).split("restart ")[-1]
+            self.assertRegex(after, "get$")
+            ends_with_recovery += after.startswith("settle")
+        self.assertGreater(ends_with_recovery, 0)
+
     def test_a_short_write_is_named_shrunk_and_replayed(self) -> None:
         flags = "--faults io-error --runs 400 --events 40"
         self.campaign(engine("half-record"), f"{flags} --seed 1 --out ''", 1)

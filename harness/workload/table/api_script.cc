@@ -320,14 +320,15 @@ class ApiScriptMaker {
   }
 
   // In real time, each wait for replicas takes as long as many runs.
-  void add_final_reads() {
+  void add_final_reads(bool expires = false) {
     if (!menu_.offer.library.settles) return;
     const bool may_differ = !menu_.contract.sees_latest() || reads_nodes(menu_, plan_);
     const bool compares = host_.always_settles || (may_differ && draws_.one_in(4));
     const bool is_damaged = !has_hold(plan_.script) && faults_.add_corruption();
-    if (is_damaged || faults_.has_long_faults() || compares) {
+    const bool is_due = is_damaged || faults_.has_long_faults() || compares;
+    if (!is_due && expires && calls_.add_wait_after_restarts()) return calls_.read_all_keys("A");
+    if (is_due || faults_.may_reopen_at_end())
       chains().add_final_reads(has_replicas() ? readers() : 1);
-    }
     if (is_damaged) add_writes_after_damage(parts());
   }
 
@@ -385,8 +386,7 @@ class ApiScriptMaker {
     if (!expires) add_rare_events();
     calls_.read_all_keys("A");
     read_whole_store();
-    add_final_reads();
-    if (expires && calls_.add_wait_after_restarts()) calls_.read_all_keys("A");
+    add_final_reads(expires);
   }
 
   void make_sweep_run() {

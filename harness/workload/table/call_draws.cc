@@ -6,7 +6,6 @@
 #include <map>
 #include <utility>
 
-#include "harness/workload/plan/script_rules.h"
 #include "harness/workload/plan/split_mix.h"
 #include "harness/workload/table/arguments.h"
 #include "harness/workload/table/dictionary.h"
@@ -189,8 +188,7 @@ bool CallDraws::restarts_reset_clock() const {
 }
 
 bool CallDraws::add_wait_after_restarts() {
-  const bool has_ending = settle_in(plan_.script) < plan_.script.size();
-  if (!restarts_reset_clock() || has_ending || !menu_.offer.library.settles) return false;
+  if (!restarts_reset_clock()) return false;
   add_call({ApiVerb::kSettle}, "A");  // an I/O error can cause a restart until then
   add_wait();
   return true;

@@ -52,6 +52,10 @@ bool FaultDraws::restarts_process() const {
   return menu_.contract.is_in_folder && (corrupts_ || !(short_ & kFaultsOfFolder).empty());
 }
 
+bool FaultDraws::may_reopen_at_end() const {
+  return menu_.contract.is_in_folder && faults_in(plan_.script).contains(FaultKind::kIoError);
+}
+
 void FaultDraws::spread_over(std::size_t calls) {
   calls_per_fault_ = static_cast<std::uint32_t>(1 + calls / draws_.one_of<3>({1, 2, 5}));
   // A fault of a request costs little, unlike a restart.

@@ -22,6 +22,8 @@ class FaultDraws {
   [[nodiscard]] bool has_long_faults() const { return plan_.long_fault.has_value(); }
   /// Whether the store's process may be replaced, and with it a clock that the test has moved.
   [[nodiscard]] bool restarts_process() const;
+  /// Whether an I/O error of the script so far may have the store reopened after its last call.
+  [[nodiscard]] bool may_reopen_at_end() const;
 
   /// Every third write gets one, beside the other faults.
   void inject_io_errors_often() { has_frequent_io_errors_ = true; }
