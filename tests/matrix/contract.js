@@ -1,6 +1,7 @@
 // contract.js FIELD [bug]: a store that keeps this field of the contract, or breaks it. Without a field it lists the fields.
 'use strict';
 
+const {createHash} = require('node:crypto');
 const fs = require('node:fs');
 const {serve, Rejected} = require('../../libraries/node/api');
 const {replica} = require('../network/last_writer');
@@ -32,6 +33,16 @@ function inFile({folder}, syncs) {
     fs.renameSync(`${file}.new`, file);
   };
   return {...on(map), sync: () => syncs && save(), close: save};
+}
+
+/** The file begins with a checksum. With the bug, a damaged or missing file counts as an empty store. */
+function inCheckedFile({folder}) {
+  const file = `${folder}/data`, checked = (text) => createHash('md5').update(text).digest('hex') + text;
+  if (fs.mkdirSync(`${folder}/created`, {recursive: true})) fs.writeFileSync(file, checked('[]'));
+  const content = fs.existsSync(file) ? fs.readFileSync(file, 'utf8') : '', rows = content.slice(32);
+  if (content !== checked(rows) && !bug) throw new Error('the file is damaged');
+  const map = new Map(content === checked(rows) ? JSON.parse(rows) : []);
+  return {...on(map), put: (key, value) => fs.writeFileSync(file, checked(JSON.stringify([...map.set(key, value)])))};
 }
 
 /** Each message comes after `delay`, and again after `again` unless it is acknowledged. */
@@ -80,6 +91,7 @@ const STORES = {
                      async take(key) { const old = map.get(key); if (bug) await null; map.delete(key); return old; }}),
   persistent: (map, env) => ({...(bug ? on(map) : inFile(env, true)), contract: {persistent: true}}),
   durability: (map, env) => ({...inFile(env, !bug), contract: {durability: 'sync'}}),
+  detects_corruption: (map, env) => ({...inCheckedFile(env), contract: {detects_corruption: ['data']}}),
   isolated: (map) => ({...on(map), contract: {isolated: true}, begin() {
     const copy = new Map(map), adopt = () => (map.clear(), copy.forEach((value, key) => map.set(key, value)));
     return bug ? {...on(map), commit() {}, rollback: adopt} : {...on(copy), commit: adopt, rollback() {}};
@@ -138,5 +150,5 @@ const STORES = {
   })),
 };
 
-if (field) serve((env) => STORES[field](new Map(), env), {disposable: true, clock: /ttl|expiry|redelivery/.test(field), folder: field === 'durability'});
+if (field) serve((env) => STORES[field](new Map(), env), {disposable: true, clock: /ttl|expiry|redelivery/.test(field), folder: /durability|corruption/.test(field)});
 else console.log(Object.keys(STORES).join(' '));

@@ -273,14 +273,18 @@ class Handles(Matrix):
 
 
 class Contract(ProgramTest):
-    def test_each_field_has_a_bug_that_breaks_and_a_control_that_holds(self) -> None:
+    def fields(self) -> list[str]:
         self.needs(shutil.which("node"), "node")
-        fields = self.sh(f"node {HERE}/contract.js").split()
+        return self.sh(f"node {HERE}/contract.js").split()
+
+    def test_each_field_has_a_store(self) -> None:
         known = re.findall(r'\{"(\w+)",\s+(?:true|false)', (SOURCE / "harness/workload/table/offer.cc").read_text())
-        self.assertCountEqual([*fields, "untested"], [*known, "state"])
-        for field, (bug, runs, code) in itertools.product(fields, [("", 4, 0), ("bug", 2000, 1)]):
+        self.assertCountEqual([*self.fields(), "untested"], [*known, "state"])
+
+    def test_each_field_has_a_bug_that_breaks_and_a_control_that_holds(self) -> None:
+        for field, (bug, runs, code) in itertools.product(self.fields(), [("", 4, 0), ("bug", 2000, 1)]):
             with self.subTest(f"{field} {bug}"):
-                faults = "--faults crash" if field == "durability" else ""
+                faults = {"durability": "--faults crash", "detects_corruption": "--faults corruption"}.get(field, "")
                 self.sh(f"causalcheck fuzz 'exec:node {HERE}/contract.js {field} {bug}' --jobs 1 --out '' --seed 1 --runs {runs} {faults} {FIND_ONLY}", code)
 
 
