@@ -34,12 +34,12 @@ class Endings(ProgramTest):
                 self.sh(f"causalcheck fuzz 'exec:node {SOURCE}/tests/network/vectors.js {bug}' --jobs 1 --seed 1 "
                         f"--runs {600 if code else 60} {FIND_ONLY}", code)
 
-    def test_one_seed_in_24_restarts_all_nodes_after_each_kind_of_write(self):
-        for level, seed in ("causal", 9), ("session", 33), ("eventual", 57):
+    def test_some_runs_of_effects_restart_all_nodes_after_each_kind_of_write(self):
+        for level in "causal", "session", "eventual":
             for bug, code in ("", 0), ("saves-deletes-late", 1):
                 with self.subTest(f"{level} {bug}"):
                     self.sh(f"causalcheck fuzz 'exec:node {SOURCE}/tests/network/last_writer.js {level} spreads-late {bug}' "
-                            f"--seed {seed} --runs 1 --faults crash {FIND_ONLY}", code)
+                            f"--kind effects --seed 1 --runs 3 --faults crash {FIND_ONLY}", code)
 
     def test_a_fault_outlasts_the_retries(self):
         self.assertRegex(self.fuzz("eventual gives-up", 1, f"--faults partition {FIND_ONLY}"), STAYS_BEHIND)
