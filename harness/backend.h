@@ -128,6 +128,7 @@ struct RunInfo {
   /// only in a store that showed no data. A plan that they have saved keeps it where that is safe.
   enum class SavedPrefix : std::uint8_t { kLong, kShort, kShortWithoutData };
   SavedPrefix saved_prefix = SavedPrefix::kLong;
+  bool zeroes_any_byte = false;  // as Plan::zeroes_any_byte
 };
 
 /// Who opens a session.

@@ -348,6 +348,7 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
   recorded_.records_calls = plan.records_calls;
   info_.power_loss.reset();
   if (faults_of(plan.faults).contains(FaultKind::kPowerLoss)) info_.power_loss = plan.file_system;
+  info_.zeroes_any_byte = plan.zeroes_any_byte;
   info_.pairs_clients = plan.records_calls && plan.seed % 2 == 1;
   info_.varies_services = plan.records_calls;
   info_.api_options = is_of_api(plan.script) ? std::optional(plan.options) : std::nullopt;

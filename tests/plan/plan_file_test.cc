@@ -64,6 +64,19 @@ TEST(PlanFile, ComesBackAsItWentOut) {
   EXPECT_EQ(loaded->plan, full_plan());
 }
 
+TEST(PlanFile, KeepsTheRuleForZerosThatAPowerLossWasRecordedWith) {
+  Plan plan = full_plan();
+  plan.faults = {"power-loss"};
+  for (const bool is_of_earlier_release : {false, true}) {
+    plan.zeroes_any_byte = is_of_earlier_release;
+    const std::string text = plan_to_json(plan);
+    EXPECT_EQ(text.find("atomic_sectors") == std::string::npos, is_of_earlier_release);
+    const auto loaded = parse_plan(text);
+    ASSERT_TRUE(loaded.has_value()) << loaded.error().text;
+    EXPECT_EQ(loaded->plan, plan);
+  }
+}
+
 TEST(PlanFile, TellsNoChoicesFromAnEmptyList) {
   Plan plan = draw_plan({}, 1);
   const std::string without = plan_hash(plan);

@@ -266,7 +266,7 @@ Result<void> ClusterBackend::reset(const RunInfo& run) {
               (program_ != nullptr && program_->api().needs_new_store());
   has_lost_power_ = has_phases_ = false;
   const bool was_disturbed = disturbed_.exchange(false);
-  file_system_ = run.power_loss.value_or(file_system_);
+  total_loss_ = total_loss_in(run);
   const bool is_watched = nodes_ != nullptr && nodes_->is_watched();
   const bool needs_watch = run.power_loss || has_aimed_kills_ ||
                            expected_.contains(FaultKind::kIoError) ||

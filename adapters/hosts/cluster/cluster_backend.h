@@ -14,6 +14,7 @@
 #include "adapters/hosts/cluster/cluster_file.h"
 #include "adapters/hosts/cluster/cluster_nodes.h"
 #include "adapters/hosts/cluster/cluster_probe.h"
+#include "adapters/hosts/disk/power_cut.h"
 #include "adapters/hosts/exec/exec_backend.h"
 #include "harness/faults/proxied.h"
 #include "harness/store/has_blind_spots.h"
@@ -204,7 +205,7 @@ class ClusterBackend : public Backend,
   std::unique_ptr<ClusterNodes> nodes_{};  // both are null after a `start` that failed
   std::unique_ptr<ExecBackend> program_{};
   ClusterProbe data_probe_{};
-  FileSystem file_system_ = FileSystem::kJournal;
+  PowerCut total_loss_{};
   std::uint64_t probes_ = 0;
   std::uint64_t served_probe_ = 0;  // the last one that succeeded
   bool ignores_sigterm_ = false;

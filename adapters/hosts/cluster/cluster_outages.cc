@@ -68,7 +68,7 @@ Result<void> ClusterBackend::lose_power(std::string_view node, Runtime& runtime)
 }
 
 Result<void> ClusterBackend::cut_power(const Outage& outage) {
-  const PowerCut cut = draw_power_cut(choices_of(*outage.runtime), file_system_);
+  const PowerCut cut = draw_power_cut(choices_of(*outage.runtime), total_loss_);
   has_lost_power_ = true;
   std::string losses = last_losses();
   Result<void> done = for_each_node(outage, [&](const std::string& node) -> Result<void> {

@@ -156,7 +156,7 @@ class DiskModel::Rebuilder {
     const std::size_t hidden =
         path.starts_with(model_.hidden_prefix_) ? model_.hidden_prefix_.size() : 0;
     return surviving_content(cut_, path.substr(hidden), std::move(synced), written, size_max,
-                             losses_);
+                             file.unsynced.starts(), losses_);
   }
 
   DiskModel& model_;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <random>
 
 namespace causalcheck {
@@ -18,15 +19,19 @@ std::uint64_t PowerCut::pick(std::uint64_t n, std::string_view about, std::uint6
   return n == 0 ? 0 : (std::uint64_t{bits[0]} << 32U | bits[1]) % n;
 }
 
-PowerCut draw_power_cut(const Choose& choose, FileSystem model) {
+PowerCut total_loss_in(const RunInfo& run) {
+  return {.model = run.power_loss.value_or(FileSystem::kJournal),
+          .zeroes_any_byte = run.zeroes_any_byte};
+}
+
+PowerCut draw_power_cut(const Choose& choose, const PowerCut& total_loss) {
   using Data = PowerCut::Data;
   constexpr std::array kPolicies{Data::kDropped, Data::kCutShort, Data::kCutShort,
                                  Data::kTorn,    Data::kMixed,    Data::kDropped};
   constexpr std::uint32_t kNamePolicies = 4;
   constexpr std::uint32_t kSeeds = 1U << 16U;
   constexpr std::uint32_t kOneZeroedTailIn = 4;
-  PowerCut cut;
-  cut.model = model;
+  PowerCut cut = total_loss;
   cut.names = static_cast<PowerCut::Names>(choose(kNamePolicies));
   cut.data = kPolicies.at(choose(kPolicies.size()));
   // Plans saved by earlier versions have only choices of the lower half.
@@ -55,6 +60,7 @@ std::string losses_text(std::vector<std::string> losses) {
 
 FileImage surviving_content(const PowerCut& cut, const std::string& name, FileImage synced,
                             const FileImage& written, std::uint64_t size_max,
+                            const std::vector<std::uint64_t>& write_starts,
                             std::vector<std::string>& losses) {
   using Data = PowerCut::Data;
   constexpr std::array kMixture{Data::kDropped, Data::kCutShort, Data::kTorn, Data::kKept};
@@ -70,6 +76,13 @@ FileImage surviving_content(const PowerCut& cut, const std::string& name, FileIm
   std::uint64_t tail = fate == Data::kDropped ? 0 : appended;
   if (fate == Data::kCutShort || (fate == Data::kTorn && !tears_tail)) {
     tail = appended < 2 ? 0 : 1 + cut.pick(appended - 1, "tail");
+    // A sector reaches the disk as it was between two writes, so zeros begin nowhere else in it.
+    if (cut.zeroes_tails && !cut.zeroes_any_byte) {
+      const std::uint64_t end = synced.size() + tail;
+      const auto later = std::ranges::upper_bound(write_starts, end);
+      const std::uint64_t write = later == write_starts.begin() ? 0 : *std::prev(later);
+      tail = std::max({synced.size(), end - end % FileImage::kSectorBytes, write}) - synced.size();
+    }
   }
   FileImage left = written;
   left.resize(synced.size() + tail);

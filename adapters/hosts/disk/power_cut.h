@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "adapters/hosts/disk/file_image.h"
+#include "harness/backend.h"
 #include "harness/store/file_system.h"
 #include "harness/store/runtime.h"
 
@@ -29,6 +30,7 @@ struct PowerCut {
   bool zeroes_tails = false;
   /// Overwrites meet their usual fate even if an extension before them is undone.
   bool keeps_overwrites = false;
+  bool zeroes_any_byte = false;  // as Plan::zeroes_any_byte
 
   /// A number in [0, n) that depends on `seed`, `about` and `index` alone.
   [[nodiscard]] std::uint64_t pick(std::uint64_t n, std::string_view about,
@@ -38,7 +40,10 @@ struct PowerCut {
 /// Answers with a number below its argument.
 using Choose = std::function<std::uint32_t(std::uint32_t)>;
 
-[[nodiscard]] PowerCut draw_power_cut(const Choose& choose, FileSystem model);
+/// The cut that loses everything that may be lost in `run`.
+[[nodiscard]] PowerCut total_loss_in(const RunInfo& run);
+/// Another cut under the same rules as `total_loss`.
+[[nodiscard]] PowerCut draw_power_cut(const Choose& choose, const PowerCut& total_loss);
 [[nodiscard]] inline Choose choices_of(Runtime& runtime) {
   return [&runtime](std::uint32_t n) { return runtime.choose(n); };
 }
@@ -50,9 +55,12 @@ using Choose = std::function<std::uint32_t(std::uint32_t)>;
 [[nodiscard]] std::string losses_text(std::vector<std::string> losses);
 
 /// What `cut` leaves of the file `name`, which held `synced` at its last sync and now holds
-/// `written`. It cannot have grown beyond `size_max`. Adds what was lost to `losses`, in words.
+/// `written`. It cannot have grown beyond `size_max`, and the writes that made it grow began at the
+/// ascending `write_starts`. Adds what was lost to `losses`, in words.
 [[nodiscard]] FileImage surviving_content(const PowerCut& cut, const std::string& name,
                                           FileImage synced, const FileImage& written,
-                                          std::uint64_t size_max, std::vector<std::string>& losses);
+                                          std::uint64_t size_max,
+                                          const std::vector<std::uint64_t>& write_starts,
+                                          std::vector<std::string>& losses);
 
 }  // namespace causalcheck

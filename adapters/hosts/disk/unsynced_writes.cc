@@ -17,6 +17,7 @@ void UnsyncedWrites::expect(pid_t thread, const FileWrite& write) {
       write.offset / kBlock,
       (write.offset + std::min(write.length, kBytesOfAWriteMax) + kBlock - 1) / kBlock};
   last_writes_[thread] = blocks;
+  if (starts_.empty() || write.offset > starts_.back()) starts_.push_back(write.offset);
   if (write.place == FileWrite::Place::kPosition) {
     longest_[thread] = std::max(longest_[thread], std::min(write.length, kBytesOfAWriteMax));
     moved_ = {std::min(moved_.first, blocks.first), std::max(moved_.end, blocks.end)};
@@ -30,6 +31,7 @@ void UnsyncedWrites::expect(pid_t thread, const FileWrite& write) {
 
 bool UnsyncedWrites::sync(int file, bool is_mapped, FileImage& synced) {
   std::set<std::uint64_t> written = std::exchange(written_, {});
+  starts_.clear();
   const bool is_unknown = std::exchange(is_unknown_, false);
   const Blocks moved = std::exchange(moved_, last_moved_);
   if (is_unknown || is_mapped || synced.size() <= kSmallFileBytes) return synced.load(file);
@@ -62,6 +64,7 @@ void UnsyncedWrites::forget_dropped(std::uint64_t offset, std::uint64_t length) 
 }
 
 void UnsyncedWrites::truncate(std::uint64_t size) {
+  starts_.erase(std::ranges::upper_bound(starts_, size), starts_.end());
   // Cutting a file within a block writes that block.
   dropped_.erase(dropped_.lower_bound(size / kBlock), dropped_.end());
   written_.erase(written_.lower_bound((size + kBlock - 1) / kBlock), written_.end());

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <set>
+#include <vector>
 
 #include "adapters/hosts/disk/file_image.h"
 #include "adapters/hosts/disk/file_write.h"
@@ -32,6 +33,8 @@ class UnsyncedWrites {
   void forget_dropped(std::uint64_t offset, std::uint64_t length);
   /// The file has been cut to `size`.
   void truncate(std::uint64_t size);
+  /// Where each write since the last sync began, if that was beyond the start of all earlier ones.
+  [[nodiscard]] const std::vector<std::uint64_t>& starts() const { return starts_; }
   [[nodiscard]] bool has_dropped() const { return !dropped_.empty(); }
   /// Gives the dropped blocks of `content` what the disk holds. False if that changes nothing.
   bool undo_dropped(FileImage& content) const;
@@ -43,6 +46,7 @@ class UnsyncedWrites {
   };
 
   std::set<std::uint64_t> written_{};
+  std::vector<std::uint64_t> starts_{};
   std::map<pid_t, Blocks> last_writes_{};  // each of these may still be running
   /// Of the writes at the file's position: each thread's longest, and the blocks of all since the
   /// last one before the last sync.

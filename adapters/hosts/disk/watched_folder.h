@@ -40,7 +40,7 @@ enum class OwnSignal : std::uint8_t { kStop, kContinue, kTerminate, kKill };
 ///     folder->launch([&] { start_the_server(); });
 ///     ...
 ///     kill_the_server();
-///     Result<std::string> losses = folder->lose_power(draw_power_cut(runtime, model));
+///     Result<std::string> losses = folder->lose_power(draw_power_cut(choose, total_loss));
 ///
 /// Syncs of the folder's files are noted and never reach the real disk. Outside the folder it
 /// changes only the store's BootState. Every process that writes to the folder counts as part of

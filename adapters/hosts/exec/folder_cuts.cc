@@ -374,9 +374,8 @@ Result<void> FolderCuts::damage_folder(FaultKind kind, Runtime& runtime) {
     if (Result<void> kept = folder_->keep_everything(); kept.has_error()) return kept;
   } else {
     has_lost_power_ = true;
-    const FileSystem model = current_run_.power_loss.value_or(FileSystem::kJournal);
-    const Result<std::string> losses =
-        folder_->lose_power(draw_power_cut(choices_of(runtime), model), &account);
+    const PowerCut cut = draw_power_cut(choices_of(runtime), total_loss_in(current_run_));
+    const Result<std::string> losses = folder_->lose_power(cut, &account);
     if (losses.has_error()) return losses.error();
     last_cut_ += ": " + *losses;
   }

@@ -43,8 +43,7 @@ void FolderBackend::begin_disk_faults(const RunInfo& run) {
     return;
   }
   has_whole_recording_ = true;
-  recorder_ =
-      std::make_unique<ImageRecorder>(*recording, run.power_loss.value_or(FileSystem::kJournal));
+  recorder_ = std::make_unique<ImageRecorder>(*recording, total_loss_in(run));
   folder.observe(std::bind_front(&ImageRecorder::at_file_call, recorder_.get()));
 }
 

@@ -50,7 +50,7 @@ void ImageRecorder::add_torn_writes(DiskModel& disk, const DiskModel::Tearable& 
                     choices_to_aim(kAimedFileCallsMax + place, calls_ == 0)};
     fault.may_be_torn = true;
     std::vector<std::string> losses;
-    FolderImage left = disk.during(write, draw_power_cut(choices_for(fault), model_), losses);
+    FolderImage left = disk.during(write, draw_power_cut(choices_for(fault), total_loss_), losses);
     add(std::move(fault), text + ": " + losses_text(std::move(losses)), std::move(left));
   }
 }
@@ -75,8 +75,7 @@ void ImageRecorder::add_cuts(DiskModel& disk, std::optional<std::uint32_t> file_
     fault.kind = FaultKind::kPowerLoss;
     fault.may_be_torn = i > 0;
     // Without choices a power loss takes all that it may.
-    const PowerCut cut =
-        i == 0 ? PowerCut{.model = model_} : draw_power_cut(choices_for(fault), model_);
+    const PowerCut cut = i == 0 ? total_loss_ : draw_power_cut(choices_for(fault), total_loss_);
     std::vector<std::string> losses;
     const bool is_first = i == 0 && !kinds_.contains(FaultKind::kCrash);
     FolderImage left = is_first ? disk.after(cut, losses) : disk.alternative(cut, losses);

@@ -25,8 +25,11 @@ struct ImageRecording {
 /// watched call is let through.
 class ImageRecorder {
  public:
-  ImageRecorder(const ImageRecording& asked, FileSystem model)
-      : kinds_(asked.kinds), model_(model), after_calls_(asked.after_calls), draws_(asked.seed) {}
+  ImageRecorder(const ImageRecording& asked, const PowerCut& total_loss)
+      : kinds_(asked.kinds),
+        total_loss_(total_loss),
+        after_calls_(asked.after_calls),
+        draws_(asked.seed) {}
 
   void begin_call();
   void end_call(DiskModel& disk);
@@ -50,7 +53,7 @@ class ImageRecorder {
   [[nodiscard]] Choose choices_for(ImageCase& fault);
 
   const FaultSet kinds_;
-  const FileSystem model_;
+  const PowerCut total_loss_;
   const std::size_t after_calls_;
   ShapeDraws draws_;
   std::size_t calls_ = 0;

@@ -206,6 +206,9 @@ struct Plan {
   std::string kind{};
   /// Of a targeted run: the number of earlier runs for its target.
   std::optional<std::uint32_t> turn{};
+  /// It was saved by a release in which a power loss could zero the end of a file from any byte on.
+  /// Otherwise the zeros begin at a sector or between two writes.
+  bool zeroes_any_byte = false;
   bool operator==(const Plan&) const = default;
 };
 

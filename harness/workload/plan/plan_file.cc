@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
@@ -21,6 +22,10 @@ namespace causalcheck {
 namespace {
 
 using Json = nlohmann::json;  // its objects are sorted by key
+
+bool has_recorded_power_loss(const Plan& plan) {
+  return plan.choices && std::ranges::count(plan.faults, to_string(FaultKind::kPowerLoss)) > 0;
+}
 
 // Every knob by its name in files: the one list both directions use.
 struct Knob {
@@ -152,6 +157,7 @@ Json shape_to_json(const Plan& plan) {
   if (plan.records_calls && plan.script.empty()) json["records_calls"] = true;
   if (plan.interrupts_calls) json["interrupts_calls"] = true;
   if (plan.keeps_page_cache) json["keeps_page_cache"] = true;
+  if (has_recorded_power_loss(plan) && !plan.zeroes_any_byte) json["atomic_sectors"] = true;
   if (plan.keeps_connections) json["keeps_connections"] = true;
   if (plan.network_events_max != 0) json["network_events_max"] = plan.network_events_max;
   if (plan.simulation_rules > 1) json["simulation_rules"] = plan.simulation_rules;
@@ -295,6 +301,7 @@ void read_members(JsonMembers<> json, LoadedPlan& loaded) {
   }
   plan.may_have_short_prefix = !json["long_prefix"].flag() && plan.choices &&
                                is_of_api(plan.script) && plan.store != StoreNeed::kDisposable;
+  plan.zeroes_any_byte = !json["atomic_sectors"].flag() && has_recorded_power_loss(plan);
   if (const JsonNode text = json["program"]) {
     const Attempt<CallProgram> program = parse_program(text.text());
     if (program) plan.program = *program;
