@@ -149,7 +149,10 @@ def open_after_a_torn_manifest(folder: pathlib.Path, engine: str) -> object:
     content = manifest.read_bytes()
     header_bytes = 7
     first_record = content[:header_bytes + int.from_bytes(content[4:6], "little")]
-    manifest.write_bytes(content + first_record[:-10] + bytes(10))  # one more append, whose end did not reach the disk
+    sector_bytes = 512
+    while not header_bytes < (room := -len(content) % sector_bytes) < len(first_record):
+        content += first_record  # which changes nothing
+    manifest.write_bytes(content + first_record[:room].ljust(len(first_record), b"\0"))  # its second sector did not reach the disk
     return LevelDb(folder, engine).get(b"key")
 
 
