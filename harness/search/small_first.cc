@@ -27,7 +27,13 @@ CampaignOptions first_moments(const CampaignOptions& options, bool simulated) {
   first.jobs = 1;
   first.shards = 1;
   first.on_violation = OnViolation::kStop;
-  first.progress = nullptr;
+  if (options.progress) {
+    first.progress = [show = options.progress](CampaignProgress progress) {
+      progress.stage = kSmallFirstStage;
+      progress.left.reset();
+      show(progress);
+    };
+  }
   first.so_far = nullptr;
   first.earlier = nullptr;
   first.keeps_unknown_runs = false;

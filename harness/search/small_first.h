@@ -20,6 +20,9 @@ struct SmallFirst {
   [[nodiscard]] std::string text() const;
 };
 
+/// CampaignProgress::stage before the campaign itself, whose time and counts then begin anew.
+inline constexpr const char* kSmallFirstStage = "small first";
+
 struct OpenedCampaign {
   CampaignResult campaign{};
   SmallFirst first{};

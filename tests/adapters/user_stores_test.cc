@@ -272,7 +272,7 @@ TEST_P(UserStore, IsLeftAsItWasByAKilledProgramAndTheNextOneCleansUp) {
 }
 
 TEST_P(UserStore, TakesTwoProgramsAtOnce) {
-  StartedProgram first(command("fuzz '" + spec() + "' --time 1h > log 2>&1"));
+  StartedProgram first(command("fuzz '" + spec() + "' --time 1h --small-first no > log 2>&1"));
   // Until its runs are under way, it makes and removes other stores.
   ASSERT_TRUE(first.comes_to([&] {
     return !ours_in(place()).empty() && out_.read("log").find(" events/s") != std::string::npos;

@@ -266,6 +266,16 @@ TEST(SmallFirst, LeavesTheRunsThatWereAskedForAsTheyAre) {
   EXPECT_THAT(opened.first.text(), HasSubstr("20 interleavings of small programs, then 20 plans"));
 }
 
+TEST(SmallFirst, ReportsItsProgress) {
+  CampaignOptions options = on_named("memory");
+  options.runs = 100;
+  std::map<std::string, std::uint64_t> runs_by_stage;
+  options.progress = [&](const CampaignProgress& p) { runs_by_stage[p.stage] = p.runs; };
+  const OpenedCampaign opened = run_small_first(options);
+  EXPECT_EQ(runs_by_stage[kSmallFirstStage], opened.first.plans);
+  EXPECT_EQ(runs_by_stage[""], opened.campaign.summary.runs);
+}
+
 TEST(SmallFirst, KeepsWhatItFound) {
   // Wrong in the first backend that is made, and in no other.
   for (const OnViolation then : {OnViolation::kStop, OnViolation::kKeepGoing}) {

@@ -32,6 +32,7 @@
 #include "harness/cli/progress.h"
 #include "harness/faults/fault_powers.h"
 #include "harness/search/search_subject.h"
+#include "harness/search/small_first.h"
 #include "harness/store/backend_url.h"
 #include "harness/store/parsed_offers.h"
 #include "harness/store/speaks_exec.h"
@@ -169,7 +170,7 @@ void run_with_progress(CampaignOptions options, const Tested& tested, Logbook& l
   if (options.plan.long_faults.in_sequence) progress.fill_silences();
   options.progress = [&](const CampaignProgress& p) {
     progress.show(p);
-    logbook.sample(p);
+    if (p.stage != kSmallFirstStage) logbook.sample(p);
   };
   if (logbook.is_wanted()) {
     options.so_far = [&](const CampaignResult& so_far) {
