@@ -1,9 +1,15 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(causalcheck VERSION 0.3.0 LANGUAGES CXX)
 
-set(CMAKE_CXX_STANDARD 20)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+  message(FATAL_ERROR "CausalCheck needs GCC 16 or later, and ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_VERSION}. "
+                      "docs/reference/install.md says how to get it.")
+endif()
+
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and a file that is scanned leaves its unity group
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 option(CAUSALCHECK_ADAPTERS "Build the adapters and the program; without them, checker and harness alone" ON)
@@ -38,9 +44,6 @@ if(NOT PROJECT_IS_TOP_LEVEL AND NOT " ${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${bui
   set(CAUSALCHECK_QUICK_BUILD ON)
 endif()
 
-if(POLICY CMP0167)
-  cmake_policy(SET CMP0167 NEW)  # find Boost by its own CMake package
-endif()
 # Boost.Context and header-only Boost.System; 1.81 is what Debian 12 has beside 1.74.
 find_package(Boost 1.81 REQUIRED COMPONENTS context)
 find_package(fmt REQUIRED)

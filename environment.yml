@@ -7,12 +7,12 @@ channels:
 dependencies:
   # Tools
   - binutils
-  - cmake>=3.25
+  - cmake>=4.4
   - git
-  - gxx
+  - gxx>=16
   - lld
   - ninja
-  - nodejs>=18
+  - nodejs>=26
   - pkg-config
   - python>=3.11
   # Libraries
@@ -32,7 +32,6 @@ dependencies:
   - libcurl
   - libhiredis
   - libpq
-  - libseccomp
   - libsqlite
   - lmdb
   - openssl

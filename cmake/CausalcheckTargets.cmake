@@ -3,20 +3,18 @@
 set(CAUSALCHECK_WARNINGS -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion
                          -Wnon-virtual-dtor -Woverloaded-virtual)
 # Another compiler or optimisation level than CI's may warn of more, which must not stop a user's build. So .ci/run
-# asks for errors. They are the default only with clang 14, whose warnings do not depend on the optimiser.
+# asks for errors. They are the default only with clang 22, whose warnings do not depend on the optimiser.
 set(is_known_compiler OFF)
-if(PROJECT_IS_TOP_LEVEL AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^Clang 14\\.")
+if(PROJECT_IS_TOP_LEVEL AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^Clang 22\\.")
   set(is_known_compiler ON)
 endif()
 option(CAUSALCHECK_WERROR "Treat compiler warnings as errors" ${is_known_compiler})
 if(CAUSALCHECK_WERROR)
   list(APPEND CAUSALCHECK_WARNINGS -Werror)
 endif()
-# g++ 12 sees an uninitialised string inside every optimised Result<std::string>, and overlapping
-# copies in "literal" + std::string: GCC bugs 105593 and 105651 and their kin. The sanitizers and clang
-# watch both for real.
+# g++ sees an uninitialised string inside every optimised Result<std::string>. The sanitizers and clang watch for real ones.
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  list(APPEND CAUSALCHECK_WARNINGS -Wno-maybe-uninitialized -Wno-restrict)
+  list(APPEND CAUSALCHECK_WARNINGS -Wno-maybe-uninitialized)
 endif()
 
 set(CAUSALCHECK_BUSY_TARGETS "causalcheck_checker;causalcheck_random_histories;causalcheck_reference_checker"
@@ -40,6 +38,7 @@ function(_causalcheck_common target)
   target_include_directories(${target} PUBLIC
     $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>
     $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/causalcheck>)
+  # The sources are C++23. The installed headers stay C++20, because released programs that include them are.
   target_compile_features(${target} PUBLIC cxx_std_20)
   target_compile_options(${target} PRIVATE ${CAUSALCHECK_WARNINGS})
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_UNITY_BUILD)
@@ -57,7 +56,7 @@ function(_causalcheck_common target)
     if(target IN_LIST CAUSALCHECK_BUSY_TARGETS)
       target_compile_options(${target} PRIVATE -O1)
     endif()
-    # Before clang 15 that check is off at run time, but its code is compiled all the same.
+    # That check takes long to compile. The preset asan has it.
     if(CAUSALCHECK_SANITIZE MATCHES address AND CAUSALCHECK_LARGE_UNITS AND is_known_compiler)
       target_compile_options(${target} PRIVATE -fsanitize-address-use-after-return=never)
     endif()

@@ -4,7 +4,7 @@
 # and that of a test which is compiled without optimisation would halve the speed of every run. Static variables stay
 # shared. A library that the tools cannot handle stays as it is.
 
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 set(work ${ARCHIVE}.seal)
 file(REMOVE_RECURSE ${work})
 file(MAKE_DIRECTORY ${work})

@@ -41,7 +41,8 @@ std::string text_of(const View& view) {
 }
 
 View counter_view(std::int64_t value) {
-  return value == 0 ? View() : View{Entry{std::to_string(value)}};
+  if (value == 0) return {};
+  return {Entry{std::to_string(value)}};
 }
 
 std::int64_t counter_of(const View& view) { return view.empty() ? 0 : std::stoll(view[0].key); }

@@ -5,7 +5,7 @@
 // What `causalcheck new-adapter --kind keys` writes in C++: @name@ and @Name@ are filled in.
 namespace causalcheck::cli {
 
-inline constexpr std::string_view kCppKeysCmake = R"(cmake_minimum_required(VERSION 3.25)
+inline constexpr std::string_view kCppKeysCmake = R"(cmake_minimum_required(VERSION 4.4)
 project(@name@ LANGUAGES CXX)
 
 # -DCMAKE_PREFIX_PATH=... says where CausalCheck was installed.

@@ -28,11 +28,11 @@ causalcheck_add_tests(NAME adapters_tests SANITIZED
     s3_test.cc causalcheck::adapter_s3
     server_values_test.cc causalcheck::adapter_etcd+causalcheck::adapter_postgres+causalcheck::adapter_redis+causalcheck::adapter_s3
     sqlite_test.cc causalcheck::adapter_sqlite
-    user_stores_test.cc leveldb::leveldb+LMDB::lmdb+RocksDB::rocksdb-shared+SQLite::SQLite3
+    user_stores_test.cc leveldb::leveldb+LMDB::lmdb+RocksDB::rocksdb-shared+SQLite3::SQLite3
   LONG etcd_test.cc fs_power_test.cc loop_disk_test.cc postgres_test.cc replicated_test.cc runs_on_backends_test.cc
        s3_test.cc server_values_test.cc
   DEPS causalcheck::adapter_fs causalcheck::adapter_memory causalcheck::adapters causalcheck::servers fmt::fmt
-       $<TARGET_NAME_IF_EXISTS:PkgConfig::LIBPQ> $<TARGET_NAME_IF_EXISTS:SQLite::SQLite3>
+       $<TARGET_NAME_IF_EXISTS:PkgConfig::LIBPQ> $<TARGET_NAME_IF_EXISTS:SQLite3::SQLite3>
   DEFINES CAUSALCHECK_SAMPLE_SERVER="$<TARGET_FILE:sample_server>"
   PROGRAMS causalcheck sample_server)
 

@@ -45,10 +45,10 @@ if(TARGET causalcheck::threads)
   list(APPEND tests turns_test)
   list(APPEND programs "THREADED_STORES=$<TARGET_FILE:threaded_stores>")
 endif()
-if(TARGET SQLite::SQLite3 AND TARGET leveldb::leveldb AND TARGET LMDB::lmdb)
+if(TARGET SQLite3::SQLite3 AND TARGET leveldb::leveldb AND TARGET LMDB::lmdb)
   causalcheck_add_program(NAME real_stores SOURCES real_stores.cc
                           DEPS causalcheck::folder $<TARGET_NAME_IF_EXISTS:causalcheck::threads>
-                               SQLite::SQLite3 leveldb::leveldb LMDB::lmdb)
+                               SQLite3::SQLite3 leveldb::leveldb LMDB::lmdb)
   if(TARGET RocksDB::rocksdb-shared)
     target_link_libraries(real_stores PRIVATE RocksDB::rocksdb-shared)
     target_compile_definitions(real_stores PRIVATE CAUSALCHECK_HAS_ROCKSDB)

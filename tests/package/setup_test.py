@@ -16,9 +16,15 @@ class Setup(ProgramTest):
         for name in "bash", "cat", "dirname", "env", "mkdir", "rm", "sed", "touch":
             (self.folder / "bin" / name).symlink_to(shutil.which(name) or name)
         self.env = {"PATH": str(self.folder / "bin")}
+        self.with_version("g++", "16.2.0")
+        self.with_version("cmake", "cmake version 4.4.0")
 
     def stand_in(self, name: str, body: str = "") -> None:
         self.write(f"bin/{name}", f'#!/bin/sh\necho "{name} $*" >>calls\n{body}\n')
+        (self.folder / "bin" / name).chmod(0o755)
+
+    def with_version(self, name: str, version: str) -> None:
+        self.write(f"bin/{name}", f"#!/bin/sh\necho {version}\n")
         (self.folder / "bin" / name).chmod(0o755)
 
     def as_user_of_debian(self) -> None:
@@ -29,15 +35,24 @@ class Setup(ProgramTest):
     def make_conda_environment(self) -> None:
         (self.folder / "include/boost").mkdir(parents=True)
         self.write("include/xxhash.h", "")
-        self.stand_in("g++")
         self.stand_in("micromamba")
         self.env["CONDA_PREFIX"] = str(self.folder)
 
     def test_without_apt(self) -> None:
         self.assertIn(HINT, self.sh("scripts/setup", 1))
-        for name in "g++", "cmake", "ninja":
-            self.stand_in(name)
+        self.stand_in("ninja")
         self.sh("scripts/setup")  # the system's own packages may do
+
+    def test_an_older_tool_is_refused_by_name(self) -> None:
+        self.stand_in("ninja")
+        self.assertIn("needs node 26.0 or later, and PATH has none", self.sh("scripts/setup s3", 1))
+        for name, old, needed, newer in ("g++", "15.3", "16.0", "17.1"), ("cmake", "4.3", "4.4", "4.10"):
+            self.with_version(name, old)
+            said = self.sh("scripts/setup", 1)
+            self.assertIn(f"needs {name} {needed} or later, and PATH has {old}", said)
+            self.assertIn(HINT, said)
+            self.with_version(name, newer)
+            self.sh("scripts/setup")
 
     def test_another_system_is_refused_at_once(self) -> None:
         for script in "fuzz", "test", "setup", "build release":
@@ -71,7 +86,7 @@ class Setup(ProgramTest):
         self.assertRegex(self.read("calls"), rf"\Amicromamba install .*--prefix {self.folder} .* postgresql\n\Z")
 
     def test_a_build_is_configured_again_in_another_environment(self) -> None:
-        self.stand_in("cmake", 'mkdir -p build/release; touch build/release/build.ninja; echo "$CMAKE_PREFIX_PATH" >prefix')
+        self.stand_in("cmake", 'echo 4.4.0; mkdir -p build/release; touch build/release/build.ninja; echo "$CMAKE_PREFIX_PATH" >prefix')
         self.stand_in("ninja")
         self.make_conda_environment()
         self.sh("scripts/build release && scripts/build release", CONDA_PREFIX="")

@@ -4,7 +4,7 @@ import os
 
 from tests.runners.journey import ProjectTest, Shared
 
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(kv LANGUAGES CXX)
 find_package(GTest REQUIRED)
 include(install.cmake)
@@ -65,8 +65,8 @@ class GoogleTest(Shared.Journey):
 
 class Dependents(ProjectTest):
     def test_only_the_project_itself_needs_causalcheck(self) -> None:
-        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 3.25)\nproject(app CXX)\nadd_subdirectory(kv)\n")
-        self.write("kv/CMakeLists.txt", "cmake_minimum_required(VERSION 3.25)\nproject(kv CXX)\ninclude(kv_causalcheck.cmake)\n")
+        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 4.4)\nproject(app CXX)\nadd_subdirectory(kv)\n")
+        self.write("kv/CMakeLists.txt", "cmake_minimum_required(VERSION 4.4)\nproject(kv CXX)\ninclude(kv_causalcheck.cmake)\n")
         self.sh("causalcheck new-adapter kv --kind test --dir kv")
         configure = "cmake -DCMAKE_FIND_ROOT_PATH=nowhere -DCMAKE_FIND_ROOT_PATH_MODE_PACKAGE=ONLY"
         self.assertIn("kv_causalcheck_test is left out", self.sh(f"{configure} -B build"))

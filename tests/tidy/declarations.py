@@ -29,7 +29,7 @@ RELEASES = ROOT / "fixtures/release"
 CLASSES = {"StructDecl", "ClassDecl", "UnionDecl", "ClassTemplate", "ClassTemplatePartialSpecialization"}
 FUNCTIONS = {"FunctionDecl", "FunctionTemplate", "CXXMethod", "CXXConstructor", "CXXDestructor", "CXXConversion"}
 GROUPS = {"Namespace", "LinkageSpec", "FriendDecl"}
-# Clang 14 exposes neither a concept nor a variable template.
+# libclang does not expose a variable template.
 ONLY_NAMED = {"UnexposedDecl", "ConceptDecl", "TypeAliasTemplateDecl", "UsingDeclaration", "NamespaceAlias"}
 PROTECTED, PRIVATE = 2, 3
 DELETED = 2

@@ -39,15 +39,15 @@ SEVERITY_OF_ERRORS = 3
 @functools.cache
 def resource_folder() -> Path | None:
     """The folder of clang's own headers, PREFIX/lib/clang/VERSION."""
-    clang = shutil.which("clang++")
+    clang = shutil.which("clang++-22")
     return Path(subprocess.check_output([clang, "-print-resource-dir"], text=True).strip()) if clang else None
 
 
 @functools.cache
 def library() -> Any:
-    """The libclang that belongs to the clang++ in PATH, or None."""
+    """The libclang of clang 22, or None."""
     folder = resource_folder()
-    files = sorted(folder.parents[1].glob("libclang.so*")) if folder else []
+    files = sorted(folder.parents[1].glob("libclang-22.so*")) if folder else []
     return ctypes.CDLL(str(files[0])) if files else None
 
 
@@ -82,7 +82,8 @@ def file_of(cursor: Cursor) -> str:
 
 def parse(source: Path, flags: list[str]) -> Cursor:
     """Parses all but the bodies of functions. Raises SyntaxError with clang's errors."""
-    words = [word.encode() for word in (*flags, f"-resource-dir={resource_folder()}")]
+    gcc = Path(subprocess.check_output(["g++", "-print-libgcc-file-name"], text=True)).parent  # as scripts/clang++ does
+    words = [word.encode() for word in (*flags, f"-resource-dir={resource_folder()}", f"--gcc-install-dir={gcc}")]
     unit = call("parseTranslationUnit", call("createIndex", 0, 0), bytes(source), (c_char_p * len(words))(*words), len(words),
                 None, 0, RECORD_MACROS | SKIP_BODIES)
     if not unit:

@@ -31,7 +31,6 @@ endif()
 # It is loaded into the user's programs, so it has no sanitizer and needs only the C library.
 add_library(causalcheck_preload MODULE clock/preload.cc)
 target_include_directories(causalcheck_preload PRIVATE ${PROJECT_SOURCE_DIR})
-target_compile_features(causalcheck_preload PRIVATE cxx_std_20)
 target_compile_options(causalcheck_preload PRIVATE ${CAUSALCHECK_WARNINGS} -fno-exceptions -fno-sanitize=all -fvisibility-inlines-hidden)
 target_link_options(causalcheck_preload PRIVATE -fno-sanitize=all LINKER:--as-needed)
 target_link_libraries(causalcheck_preload PRIVATE ${CMAKE_DL_LIBS})
@@ -43,4 +42,5 @@ causalcheck_add_program(NAME causalcheck-s3 SOURCES ${sources}
 add_dependencies(causalcheck-s3 causalcheck_preload)
 set_source_files_properties(clock/client_clock.cc PROPERTIES
   SKIP_UNITY_BUILD_INCLUSION ON OBJECT_DEPENDS ${preload} COMPILE_DEFINITIONS CAUSALCHECK_PRELOAD_FILE="${preload}")
+set_property(TARGET causalcheck-s3 APPEND PROPERTY INSTALL_RPATH $ORIGIN)
 causalcheck_install(causalcheck-s3 RUNTIME DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/causalcheck)

@@ -1,6 +1,6 @@
 causalcheck_add_adapter(
   NAME     sqlite
-  REQUIRES SQLite::SQLite3
+  REQUIRES SQLite3::SQLite3
   PACKAGE  libsqlite3-dev
   SOURCES
     sqlite_adapter.cc sqlite_adapter.h
@@ -12,6 +12,6 @@ causalcheck_add_adapter(
     sqlite_session.cc sqlite_session.h
     sqlite_values.cc sqlite_values.h
     sqlite_writer.cc sqlite_writer.h
-  DEPS     causalcheck::child SQLite::SQLite3 fmt::fmt
+  DEPS     causalcheck::child SQLite3::SQLite3 fmt::fmt
   SPEC     sqlite "sqlite?reads=feed" "sqlite?journal=delete" "sqlite?keeps=latest"
            "sqlite?process=child&synchronous=off")

@@ -4,7 +4,7 @@
 #include <cassert>
 #include <cstddef>
 
-// g++ 12 defines a macro for each sanitizer, clang 14 answers __has_feature.
+// g++ defines a macro for each sanitizer, and clang answers __has_feature.
 #if defined(__has_feature)
 #if __has_feature(address_sanitizer)
 #define CAUSALCHECK_ADDRESS_SANITIZER 1

@@ -1,6 +1,6 @@
 # A project that wants COMPONENT alone: from the installed package, from the sources at CAUSALCHECK, or from the Git
 # address REPOSITORY.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(light LANGUAGES CXX)
 if(CAUSALCHECK OR REPOSITORY)
   include(FetchContent)
