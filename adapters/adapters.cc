@@ -32,7 +32,7 @@ Result<std::unique_ptr<Backend>> make_backend(std::string_view spec) {
   // A command gets its secrets when it is started. No adapter takes a password in front of its
   // host, and a refusal quotes the address.
   bool holds_secret = false;
-  if (!takes_command(url->name) && url->address.find("}@") == std::string::npos) {
+  if (!takes_command(url->name) && !url->address.contains("}@")) {
     Result<std::string> address = reveal_secrets(url->address);
     if (address.has_error()) return address.error();
     holds_secret = *address != url->address;

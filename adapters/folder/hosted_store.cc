@@ -46,7 +46,7 @@ Attempt<void> fits_options(const ApiTable& table, const StoreOptions& options) {
   }
   for (const std::string& fault :
        options.folder || table.nodes ? std::vector<std::string>() : names_of(kFaultsOfFolder)) {
-    if (options.faults.words.find(fault) == std::string::npos) continue;
+    if (!options.faults.words.contains(fault)) continue;
     return Refusal::because(
         "the fault " + fault +
         " needs .folder = true, and a store that keeps its data in env.folder()");

@@ -27,9 +27,8 @@ void look_up_lines(std::map<std::uint64_t, std::string>& places) {
   for (std::string line; tool && (*tool)->read_line(line, deadline) == Child::Got::kLine;) {
     line = line.substr(0, line.find(" (discriminator"));
     const bool is_of_user = !line.starts_with("??") && !line.ends_with('?') &&
-                            !line.ends_with(":0") &&
-                            line.find("/include/c++/") == std::string::npos &&
-                            line.find("harness/testing/") == std::string::npos;
+                            !line.ends_with(":0") && !line.contains("/include/c++/") &&
+                            !line.contains("harness/testing/");
     if (line.starts_with("0x")) {
       place = &places[std::strtoull(line.c_str(), nullptr, 16)];
     } else if (is_of_user && place != nullptr && place->empty()) {

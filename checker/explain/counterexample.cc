@@ -151,7 +151,7 @@ class CounterexampleMaker {
       const std::optional<RecordedValue>& value = steps_[i]->value;
       if (!value) name = "delete(" + key_of(o) + ')';
       if (!value || o.is_delete) continue;
-      const bool is_drawn = value->text.find(kIdMark) != std::string::npos && !is_damaged(o);
+      const bool is_drawn = value->text.contains(kIdMark) && !is_damaged(o);
       name = is_drawn ? drawn_literal(value->text) : literal_for(o, *value);
       has_drawn_values_ = has_drawn_values_ || is_drawn;
     }

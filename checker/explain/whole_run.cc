@@ -68,7 +68,7 @@ std::string whole_run_text(const History& history, const std::vector<OperationIn
   }
   for (const OperationIndex i : by_start(history)) {
     const Operation& o = history.operations[i];
-    const bool is_involved = std::ranges::find(involved, i) != involved.end();
+    const bool is_involved = std::ranges::contains(involved, i);
     const bool finds_nothing = o.message == kNothing && o.outcome == Outcome::kOk;
     if (!is_involved && finds_nothing && !history.is_scripted && !written.contains(o.topic))
       continue;

@@ -94,7 +94,7 @@ std::vector<std::string> take_frames(std::string& line) {
        !rest.empty(); rest = failure_cause::after(rest, kCallerMark)) {
     const std::string_view frame = failure_cause::before(rest, kCallerMark);
     const bool is_ours = frame.starts_with("causalcheck.") || frame.starts_with("causalcheck::") ||
-                         frame.find("/libraries/go.") != std::string_view::npos;
+                         frame.contains("/libraries/go.");
     if (!is_ours) frames.emplace_back(frame);
   }
   line.resize(mark);

@@ -399,8 +399,7 @@ void Checker::Impl::judge_integrity() {
     if (o.message == kNothing || is_unreadable(o, numbered_)) continue;
     judged(Guarantee::kIntegrity);
     const auto told = o.payload == 0 ? written.end() : written.find(o.message);
-    if (told != written.end() &&
-        std::find(told->second.begin(), told->second.end(), o.payload) == told->second.end()) {
+    if (told != written.end() && !std::ranges::contains(told->second, o.payload)) {
       found(Guarantee::kIntegrity, {.reason = Reason::kPayloadDiffers, .operation = i});
     }
   }

@@ -86,7 +86,7 @@ std::optional<Violation> dependency_cycle(const keys::Finding& finding, const Ke
   std::vector<keys::TransactionIndex> shown;
   for (const auto* steps : {&finding.steps, &finding.otherwise}) {
     for (const keys::Step& step : *steps) {
-      if (step.from == keys::kInitialState || std::ranges::find(shown, step.from) != shown.end()) {
+      if (step.from == keys::kInitialState || std::ranges::contains(shown, step.from)) {
         continue;
       }
       shown.push_back(step.from);

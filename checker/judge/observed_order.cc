@@ -111,7 +111,7 @@ ObservedOrder::Counted ObservedOrder::counted_for(OperationIndex read) const {
   counted.left_out = static_cast<std::size_t>(begin - own.begin());
   std::vector<MessageId>& messages = counted.messages;
   const auto take = [&messages](MessageId m) {
-    if (std::find(messages.begin(), messages.end(), m) == messages.end()) messages.push_back(m);
+    if (!std::ranges::contains(messages, m)) messages.push_back(m);
   };
   for (auto i = begin; i != end; ++i) {
     const Operation& o = history_.operations[*i];

@@ -75,9 +75,7 @@ Report Checker::Impl::contaminated_report(std::string why) const {
 /// Why `id` cannot be judged of this history at all; empty when it can.
 std::string Checker::Impl::inapplicable(Guarantee id) const {
   const Declaration& declared = history_->declared;
-  const auto is_order = [](Guarantee g) {
-    return std::find(kOrders.begin(), kOrders.end(), g) != kOrders.end();
-  };
+  const auto is_order = [](Guarantee g) { return std::ranges::contains(kOrders, g); };
   if (is_order(id) && some_conflicted_) return "one id was used for two messages";
   if (is_of_documents(id)) return "it is a guarantee of sync engines";
   switch (id) {

@@ -228,7 +228,7 @@ class Judge {
     const Sources likely = likely_sources(history_, sources_);
     const ReadFaults faults = find_read_faults(history_, likely);
     if (faults.integrity || faults.outcome || faults.read_committed || faults.read_atomic ||
-        std::find(likely.of.begin(), likely.of.end(), source::kSeveral) != likely.of.end()) {
+        std::ranges::contains(likely.of, source::kSeveral)) {
       return false;
     }
     CommitOrder order(history_, likely);
@@ -245,7 +245,7 @@ class Judge {
   std::optional<Finding> find_returned_version(const Sources& sources) {
     const std::vector<Outcome>& outcomes = history_.outcomes;
     if (history_.rules.retries != Retries::kUndeclared ||
-        std::find(outcomes.begin(), outcomes.end(), Outcome::kInfo) == outcomes.end()) {
+        !std::ranges::contains(outcomes, Outcome::kInfo)) {
       return std::nullopt;
     }
     return SeenVersions(history_, sources).find();
@@ -360,7 +360,7 @@ class Judge {
       }
       // One explanation of all reads is enough.
       const Sources likely = likely_sources(history_, sources_);
-      if (std::find(likely.of.begin(), likely.of.end(), source::kSeveral) == likely.of.end()) {
+      if (!std::ranges::contains(likely.of, source::kSeveral)) {
         const Judgement memory = judge_causal_memory(history_, likely);
         if (memory.answer != Answer::kBreaks) return memory;
       }

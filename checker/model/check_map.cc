@@ -216,7 +216,7 @@ class MapCheck {
       return update(cluster, ties_keys(call), [&](MapStates& all) { return alone(all, call); });
     }
     const std::vector<bool> conflicts = conflicts_in(cluster, history_);
-    if (std::find(conflicts.begin(), conflicts.end(), true) == conflicts.end()) {
+    if (!std::ranges::contains(conflicts, true)) {
       return update(cluster, false, [&](MapStates& all) { return side_by_side(all, cluster); });
     }
     CallCluster rest;  // without the reads that race

@@ -164,7 +164,7 @@ bool is_timeout(const ErrorFacts& facts, std::string_view text) {
 }
 
 bool has_code_of_full_store(const ApiReply& reply) {
-  if (reply.result.text().find("_FULL") != std::string::npos) return true;
+  if (reply.result.text().contains("_FULL")) return true;
   return reply.facts && (error_class::has_code(*reply.facts, "*FULL *Full") ||
                          error_class::has_type(*reply.facts, "*Full"));
 }

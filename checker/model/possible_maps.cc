@@ -32,7 +32,7 @@ void copy_place(const KeyPlace& place, const MapState& from, MapState& to) {
 
 void unite_versions(const std::vector<Version>& from, std::vector<Version>& to) {
   for (const Version& version : from) {
-    if (std::ranges::find(to, version) != to.end()) continue;
+    if (std::ranges::contains(to, version)) continue;
     const auto is_later = [&](const Version& other) { return other.call > version.call; };
     to.insert(std::ranges::find_if(to, is_later), version);
   }

@@ -18,7 +18,7 @@ bool leaves_doubt(const History& history, const Contract& contract) {
   };
   if (contract.is_one_session && std::ranges::any_of(history.faults, may_lose_data)) return false;
   const std::vector<bool> overlapped = overlapped_calls(history);
-  return std::find(overlapped.begin(), overlapped.end(), true) != overlapped.end() ||
+  return std::ranges::contains(overlapped, true) ||
          std::ranges::any_of(history.api_calls, &ApiReply::is_unknown, &ApiCall::reply);
 }
 

@@ -108,7 +108,7 @@ std::optional<History> before_first_loss(const History& history, const Contract&
 
 void add_missing_versions(const std::vector<Version>& versions, std::vector<Version>& to) {
   for (const Version& version : versions) {
-    if (std::ranges::find(to, version) == to.end()) to.insert(to.begin(), version);
+    if (!std::ranges::contains(to, version)) to.insert(to.begin(), version);
   }
 }
 

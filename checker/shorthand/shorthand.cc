@@ -81,7 +81,7 @@ class Scanner {
     const std::string_view from = rest_;
     const auto label = take_label();
     if (!label) return std::nullopt;
-    if (label->find('~') != std::string_view::npos && !take('.')) return std::nullopt;
+    if (label->contains('~') && !take('.')) return std::nullopt;
     if (take_while(is_digit).empty()) return std::nullopt;
     return from.substr(0, from.size() - rest_.size());
   }

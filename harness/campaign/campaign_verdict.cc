@@ -115,7 +115,7 @@ std::vector<std::string> named_and_unchecked(const CampaignSummary& summary) {
 
 /// Where overwritten values are gone, the order of writes is checked only under `retries: none`.
 std::string advice_on_retries(const CampaignSummary& summary, const std::vector<Guarantee>& never) {
-  const auto lacks = [&](Guarantee id) { return std::ranges::find(never, id) != never.end(); };
+  const auto lacks = [&](Guarantee id) { return std::ranges::contains(never, id); };
   if (!lacks(Guarantee::kMonotonicWrites) || !lacks(Guarantee::kWritesFollowReads) ||
       summary[Guarantee::kMonotonicReads].runs_could_fail == 0) {
     return {};

@@ -91,8 +91,7 @@ std::vector<std::string> identity_of(std::string_view backend) {
     const auto language = is_program && !assigns ? language_of_program(word) : std::nullopt;
     parts.emplace_back(
         language.value_or(std::string_view(word).substr(word.starts_with("./") ? 2 : 0)));
-    is_program = assigns || word.ends_with(';') ||
-                 std::ranges::find(kBeforeProgram, word) != kBeforeProgram.end();
+    is_program = assigns || word.ends_with(';') || std::ranges::contains(kBeforeProgram, word);
   }
   return parts;
 }

@@ -31,7 +31,7 @@ bool lies_within(const fs::path& path, const fs::path& folder) {
 bool is_workspace(const fs::path& folder) {
   const auto says = [&folder](const char* file, const char* word) {
     const Attempt<std::string> text = read_file(folder / file);
-    return text && text->find(word) != std::string::npos;
+    return text && text->contains(word);
   };
   return path_is_there(folder / "go.work") || path_is_there(folder / "pnpm-workspace.yaml") ||
          says("Cargo.toml", "[workspace") || says("package.json", "\"workspaces\"");

@@ -241,7 +241,7 @@ std::map<std::string, std::string> forbidden_faults(const FaultPowers& powers) {
 }
 
 bool names_all_faults(std::string_view words) {
-  return fmt::format(",{},", words).find(",heavy,") != std::string::npos;
+  return fmt::format(",{},", words).contains(",heavy,");
 }
 
 bool has_nodes(const FaultPowers& powers) { return offer_of(powers.api).network.has_value(); }

@@ -12,7 +12,7 @@ void append_escaped(std::string& out, std::string_view text, std::string_view sp
   constexpr std::string_view kHex = "0123456789ABCDEF";
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);
-    if (special.find(c) == std::string_view::npos) {
+    if (!special.contains(c)) {
       out += c;
     } else {
       out += '%';

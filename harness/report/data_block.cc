@@ -254,7 +254,7 @@ void violation(JsonWriter& w, const ViolationGroup& group, const History& shown,
   w.open('[');
   for (const OperationIndex i : evidence_of(v, shown, timeline)) {
     const auto& named = v.operations;  // in their order, and last
-    if (std::find(named.begin(), named.end(), i) == named.end()) w.number(part.place(i));
+    if (!std::ranges::contains(named, i)) w.number(part.place(i));
   }
   for (const OperationIndex i : v.operations) w.number(part.place(i));
   w.close(']');

@@ -47,8 +47,7 @@ std::string plural(std::size_t count, std::string_view one, std::string_view mor
 /// `text` with a capital letter to begin with, unless it begins with the name of a client.
 std::string opening(std::string text, const History& history) {
   const std::string first = text.substr(0, text.find(' '));
-  const bool is_name =
-      std::find(history.clients.begin(), history.clients.end(), first) != history.clients.end();
+  const bool is_name = std::ranges::contains(history.clients, first);
   if (!is_name && !text.empty() && text[0] >= 'a' && text[0] <= 'z') {
     text[0] = static_cast<char>(text[0] - 'a' + 'A');
   }

@@ -14,7 +14,7 @@ constexpr std::size_t kCallsOfAFill = 4000;
 bool fits_in_stretch(const ScriptEntry& entry, const TableOffer& offer) {
   return (entry.start == 0 || offer.stretches_overlap) && entry.sent == 0 && !entry.reconnects &&
          !entry.is_unanswered && entry.delays == CallDelays{} && entry.is(Verb::kInvoke) &&
-         entry.client.find('~') == std::string::npos && entry.points.empty();
+         !entry.client.contains('~') && entry.points.empty();
 }
 
 }  // namespace

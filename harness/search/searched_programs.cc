@@ -27,7 +27,7 @@ Attempt<std::vector<CallProgram>> plain_programs(const Backend& backend,
   if (!scope.only.empty()) return std::vector<CallProgram>(1, scope.only);
   ProgramSpace space{options.plan.clients, scope.calls};
   for (const char kind : std::string_view("wrdc")) {
-    if (scope.kinds.find(kind) == std::string::npos) continue;
+    if (!scope.kinds.contains(kind)) continue;
     const bool of_all_topics = kind == 'r' && declared.promises.reads == Reads::kFeed;
     for (std::uint32_t topic = 0; topic < (of_all_topics ? 1 : options.plan.topics); ++topic) {
       space.alphabet.push_back(

@@ -151,7 +151,7 @@ Result<BackendUrl> parse_backend_url(std::string_view text) {
   } else if (const std::size_t last = rest.rfind('?'); last != std::string_view::npos) {
     // "?feed" is far more often a setting without its value than the end of a file's name.
     const std::string_view tail = rest.substr(last + 1);
-    if (!has_address || (tail.find('/') == std::string_view::npos && !tail.empty())) {
+    if (!has_address || (!tail.contains('/') && !tail.empty())) {
       return rejected(fmt::format(
           "'{0}': '{1}' after the ? is not a setting; write settings as ?a=b&c=d{2}", text, tail,
           has_address ? " (where '?" + std::string(tail) +
@@ -323,7 +323,7 @@ void SettingsReader::refuse_address() {
 Result<void> SettingsReader::finish() const {
   std::vector<std::string> problems = problems_;
   for (const auto& [key, value] : url_.settings) {
-    if (std::find(known_.begin(), known_.end(), key) != known_.end()) continue;
+    if (std::ranges::contains(known_, key)) continue;
     problems.push_back(known_.empty()
                            ? fmt::format("there is no setting '{}'; it has none", key)
                            : fmt::format("there is no setting '{}'; known: {}{}", key,

@@ -28,7 +28,7 @@ std::vector<std::string> scrub_across_lines(const std::vector<std::string>& line
     const std::string_view trimmed(secret.data(), secret.find_last_not_of('\n') + 1);
     std::string stars = "***";
     for (const char c : trimmed) stars += c == '\n' ? "\n***" : "";
-    if (trimmed.find('\n') != std::string_view::npos) boost::replace_all(text, trimmed, stars);
+    if (trimmed.contains('\n')) boost::replace_all(text, trimmed, stars);
   }
   std::vector<std::string> scrubbed(lines.size());
   std::istringstream stream(text);

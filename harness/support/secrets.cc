@@ -97,7 +97,7 @@ bool names_secret_variable(std::string_view name) {
 bool is_harmless(std::string_view value) {
   constexpr std::array<std::string_view, 12> kSwitches = {
       "", "0", "1", "true", "false", "yes", "no", "on", "off", "none", "***", "VALUE"};
-  if (std::find(kSwitches.begin(), kSwitches.end(), value) != kSwitches.end()) return true;
+  if (std::ranges::contains(kSwitches, value)) return true;
   if (value.starts_with(kPlaceholderStart)) return false;  // it keeps its number
   if (value.starts_with("$(") || value.starts_with('`')) return true;
   if (!value.starts_with('$')) return false;
@@ -128,8 +128,7 @@ bool names_user(std::string_view command) {
     for (std::size_t at = 0; (at = command.find(flag, at)) != std::string_view::npos;) {
       at += flag.size();
       const std::string_view name = command.substr(at, command.find(' ', at) - at);
-      const bool is_script = name.starts_with('-') || name.ends_with(".py") ||
-                             name.find('/') != std::string_view::npos;
+      const bool is_script = name.starts_with('-') || name.ends_with(".py") || name.contains('/');
       if (!is_script) return true;
     }
   }
@@ -191,7 +190,7 @@ class SecretFinder {
   /// The end of the shell word at `at`, or of the quotes around it.
   [[nodiscard]] std::size_t word_end(std::size_t at) const {
     for (; at < text_.size() && text_[at] != quote_; ++at) {
-      if (kBlanks.find(text_[at]) != std::string_view::npos) break;
+      if (kBlanks.contains(text_[at])) break;
       if (text_[at] == '\\' && quote_ != '\'') ++at;
     }
     return std::min(at, text_.size());
@@ -232,7 +231,7 @@ class SecretFinder {
     const std::size_t behind_port = login.find_first_not_of("0123456789", colon + 1);
     const bool is_port = colon > 0 && behind_port > colon + 1 && behind_port < login.size() &&
                          (login[behind_port] == '/' || login[behind_port] == '?') &&
-                         login.find('=') != std::string_view::npos;
+                         login.contains('=');
     return is_port ? std::nullopt : std::optional(Span{start + colon + 1, resume_});
   }
 
@@ -324,7 +323,7 @@ class SecretFinder {
     if (!has_sign && char_at(at_) != ' ') return std::nullopt;
     if (is_quote(char_at(value))) return quoted(value, false);
     if (!has_sign && !is_directive && (is_prose || !in_script)) return std::nullopt;
-    if (!has_sign && std::string_view("<>|&;-").find(char_at(value)) != std::string_view::npos) {
+    if (!has_sign && std::string_view("<>|&;-").contains(char_at(value))) {
       return std::nullopt;
     }
     // Redis Sentinel names the master first.
@@ -335,8 +334,7 @@ class SecretFinder {
 
   [[nodiscard]] bool follows_identified(std::size_t begin) const {
     constexpr std::size_t kClauseBytes = 60;  // IDENTIFIED WITH caching_sha2_password BY
-    return lower_case(slice(begin - std::min(begin, kClauseBytes), begin)).find("identified") !=
-           std::string::npos;
+    return lower_case(slice(begin - std::min(begin, kClauseBytes), begin)).contains("identified");
   }
 
   /// `mysql -pSECRET`, `redis-cli -a SECRET`, or `--user NAME:SECRET` as curl and etcdctl take it.
@@ -344,7 +342,7 @@ class SecretFinder {
     if (begin == 0 || text_[begin - 1] != ' ' || text_[begin] != '-') return std::nullopt;
     const std::string_view flag = slice(begin, at_);
     const auto runs = [&](std::string_view program) {
-      return command_around(begin, at_).find(program) != std::string_view::npos;
+      return command_around(begin, at_).contains(program);
     };
     std::size_t value = skip_spaces(at_ + 1);
     if (flag.starts_with("-p") && char_at(begin + 2) != ' ' && (runs("mysql") || runs("mariadb"))) {
@@ -468,13 +466,13 @@ std::vector<std::string> secrets_for(std::optional<std::string_view> text) {
     const std::size_t equals = variable.find('=');
     const std::string_view value = variable.substr(equals + 1);
     if (value.size() < kScrubbedLengthLeast) continue;
-    const bool has_lines = value.find('\n') != std::string_view::npos;
-    if (text && !has_lines && text->find(value) == std::string_view::npos) continue;  // a shortcut
+    const bool has_lines = value.contains('\n');
+    if (text && !has_lines && !text->contains(value)) continue;  // a shortcut
     if (names_secret_variable(variable.substr(0, equals)) && !is_harmless(value))
       known.emplace_back(value);
   }
   for (std::size_t i = 0, count = known.size(); i < count; ++i) {
-    if (known[i].find('\n') == std::string::npos) continue;
+    if (!known[i].contains('\n')) continue;
     // A program may indent the lines, prefix them or escape their ends, and we may keep only some.
     std::istringstream lines(known[i]);
     for (std::string line; std::getline(lines >> std::ws, line);) {
@@ -560,7 +558,7 @@ std::string scrub_secrets(std::string_view text) {
 std::string scrub_secrets_with(std::string_view text, const std::vector<std::string>& known) {
   std::string result(text);
   for (const std::string& secret : known) {
-    if (result.find(secret) != std::string::npos) boost::replace_all(result, secret, "***");
+    if (result.contains(secret)) boost::replace_all(result, secret, "***");
   }
   return with_stars(result, SecretSource::kOutput);
 }

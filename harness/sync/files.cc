@@ -356,7 +356,7 @@ Attempt<Plan> parse_plan(std::string_view text) {
     static_cast<void>(json["sentence"]);
     json["environment"].read(plan.environment);
     plan.engine = json["engine"].text();
-    if (plan.engine.find('\0') != std::string::npos)
+    if (plan.engine.contains('\0'))
       json["engine"].refuse("free of \\u0000, at which a command would end");
     if (json["seed"]) plan.seed = json["seed"].number(0, std::numeric_limits<std::uint64_t>::max());
     plan.shape = json["document"].word<Shape>();

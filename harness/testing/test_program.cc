@@ -83,7 +83,7 @@ std::string movable_test_command(const std::string& test, const std::string& sta
   for (const std::string& word : user_arguments()) {
     command += ' ' + shell_word(scrub_secrets(relative_argument(word, start)));
   }
-  if (test.find("DISABLED_") != std::string::npos) command += " --gtest_also_run_disabled_tests";
+  if (test.contains("DISABLED_")) command += " --gtest_also_run_disabled_tests";
   return command + filter_argument(filter_for_test(test));
 }
 

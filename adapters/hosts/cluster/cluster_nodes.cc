@@ -42,11 +42,10 @@ constexpr std::chrono::seconds kVersionWait{10};
 std::string guess_version_command(const std::string& start, const std::string& folder) {
   std::istringstream words(start);
   std::string word;
-  while (words >> word && (word == "exec" || word.find('=') != std::string::npos)) {
+  while (words >> word && (word == "exec" || word.contains('='))) {
   }
-  const Result<std::filesystem::path> program = word.find('/') == std::string::npos
-                                                    ? find_program(word, "")
-                                                    : folder / std::filesystem::path(word);
+  const Result<std::filesystem::path> program =
+      !word.contains('/') ? find_program(word, "") : folder / std::filesystem::path(word);
   if (program.has_error()) return {};
   std::string magic(4, '\0');
   std::ifstream(*program, std::ios::binary).read(magic.data(), 4);
@@ -62,7 +61,7 @@ bool file_holds_text(const std::filesystem::path& file, std::string_view text) {
   std::string bytes(std::min(size, kSearchedBytes), '\0');
   std::ifstream(file, std::ios::binary)
       .read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
-  return bytes.find(text) != std::string::npos;
+  return bytes.contains(text);
 }
 
 constexpr const char* kAsyncIoAdvice =
@@ -91,7 +90,7 @@ std::string reason_of_exit(const Server& server) {
   constexpr std::size_t kPanicBytesMax = 200;
   const std::string said = server.last_words();
   std::string last = said.substr(said.rfind('\n') + 1);
-  if (last.find(".go:") == std::string::npos) return last;
+  if (!last.contains(".go:")) return last;
   std::ifstream log(server.log());
   for (std::string line; std::getline(log, line);) {
     if (line.starts_with("panic: ")) last = shown(scrub_secrets(line), kPanicBytesMax);

@@ -18,9 +18,7 @@ namespace {
 
 bool is_in_variable(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_'; }
 
-bool is_in_path(char c) {
-  return std::string_view(" \t\r\n\"'`\\$=:,;&|<>(){}[]").find(c) == std::string_view::npos;
-}
+bool is_in_path(char c) { return !std::string_view(" \t\r\n\"'`\\$=:,;&|<>(){}[]").contains(c); }
 
 std::set<std::string> words_in(std::string_view text, bool (*is_in_word)(char)) {
   std::set<std::string> words;
@@ -111,7 +109,7 @@ class NameSearch {
     if (error || size == 0 || size > kScriptBytesMax) return;
     if (scripts_.size() == kScriptsMax || !scripts_.insert(real).second) return;
     const Attempt<std::string> text = read_file(real);
-    if (text && text->find('\0') == std::string::npos) search(*text, real);
+    if (text && !text->contains('\0')) search(*text, real);
   }
 
   const std::filesystem::path folder_;

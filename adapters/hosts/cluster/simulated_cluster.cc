@@ -48,7 +48,7 @@ std::string deviations_text(const virtual_time::SimulatorOutcome& outcome,
   if (outcome.deviations.empty()) return {};
   // The default faults of real time switch these off too.
   const bool needs_async_io = std::ranges::any_of(outcome.deviations, [](const std::string& one) {
-    return one.find("io_uring") != std::string::npos || one.find("AIO") != std::string::npos;
+    return one.contains("io_uring") || one.contains("AIO");
   });
   return fmt::format("that may be the fault of virtual time: {}; {}{}",
                      fmt::join(outcome.deviations, "; "), advice,

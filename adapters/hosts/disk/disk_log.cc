@@ -54,14 +54,14 @@ Datum DiskModel::account_of(const FolderImage& left, std::string_view losses, bo
   std::set<const Node*> synced;
   std::set<std::string> undone;
   // In the image of another run, only its name tells which file is which.
-  const bool knows_files = is_own || losses.find(" undone") == std::string_view::npos;
+  const bool knows_files = is_own || !losses.contains(" undone");
   for (auto call = log_.rbegin(); call != log_.rend(); ++call) {
     const NodePointer node = call->node.lock();
     const Datum file = call->name;
     if (call->kind == Kind::kChange) {
       // Changes are undone from the last one on, and several may have one text.
-      const bool is_undone = losses.find(call->name + " undone") != std::string_view::npos &&
-                             undone.insert(call->name).second;
+      const bool is_undone =
+          losses.contains(call->name + " undone") && undone.insert(call->name).second;
       calls.push_back(Datum::of_object(
           {{"call", "change"}, {"text", call->name}, {"fate", is_undone ? "lost" : Datum()}}));
     } else if (call->kind == Kind::kSync) {

@@ -20,8 +20,8 @@ namespace {
 bool has_user_attributes(int file) {
   std::array<char, 4096> names{};
   const ssize_t size = ::flistxattr(file, names.data(), names.size());
-  return size > 0 && std::string_view(names.data(), static_cast<std::size_t>(size)).find("user.") !=
-                         std::string_view::npos;
+  return size > 0 &&
+         std::string_view(names.data(), static_cast<std::size_t>(size)).contains("user.");
 }
 
 /// Whether `file` was created and last written before `time`. A store can set the modification

@@ -59,7 +59,7 @@ std::vector<pid_t> all_processes() {
 }
 
 bool is_told_of(const std::string& folder, pid_t process) {
-  return TracedThread(process).environment().find(folder) != std::string::npos;
+  return TracedThread(process).environment().contains(folder);
 }
 
 std::string target_of(const std::string& link) {

@@ -45,8 +45,8 @@ std::optional<std::vector<MemoryArea>> memory_areas(const std::string& listing, 
   std::vector<MemoryArea> areas;
   for (std::string line; std::getline(lines, line);) {
     if (line.starts_with("VmFlags:") && !areas.empty()) {
-      areas.back().is_shared = line.find(" sh") != std::string::npos;
-      areas.back().is_locked = line.find(" lo") != std::string::npos;
+      areas.back().is_shared = line.contains(" sh");
+      areas.back().is_locked = line.contains(" lo");
     }
     if (line.find(':') < line.find(' ')) continue;  // a detail of smaps
     // "7f00-7f80 rw-s 00000000 08:01 1234   /path/to/file"
@@ -64,7 +64,7 @@ std::optional<std::vector<MemoryArea>> memory_areas(const std::string& listing, 
     std::getline(fields >> std::ws, area.file.name);
     area.file.device = makedev(major_number, minor_number);
     area.is_shared = access.ends_with('s');
-    area.is_writable = access.find('w') != std::string::npos;
+    area.is_writable = access.contains('w');
     areas.push_back(std::move(area));
   }
   return areas;

@@ -109,8 +109,8 @@ std::string in_place_of_shell(const std::string& command) {
   const bool alone = command.find_first_of("\n;&|(){}`") == std::string::npos;
   const bool plain = program.find_first_of("=$'\"\\*?[~#!<>") == std::string::npos;
   if (!alone || !plain) return command;
-  const bool found = program.find('/') != std::string::npos ||
-                     (program != "." && find_program(program, "").has_value());
+  const bool found =
+      program.contains('/') || (program != "." && find_program(program, "").has_value());
   return found ? command.substr(0, begin) + "exec " + command.substr(begin) : command;
 }
 
@@ -281,7 +281,7 @@ std::string Child::words_from(std::int64_t from, std::int64_t bytes) const {
   const ssize_t got = ::pread(words_, words.data(), words.size(), begin);
   words.resize(static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
   // Whole lines, if there is more than one.
-  if (begin > from && words.find('\n') != std::string::npos) words.erase(0, words.find('\n') + 1);
+  if (begin > from && words.contains('\n')) words.erase(0, words.find('\n') + 1);
   if (begin > from) words.erase(0, rest_of_cut_secret(words));
   return scrub_secrets(words);
 }

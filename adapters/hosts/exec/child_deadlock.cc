@@ -49,9 +49,8 @@ std::optional<std::string> sleep_of(pid_t process, const struct stat& input) {
     if (!waits_for_ever(thread->path(), input)) return std::nullopt;
     std::ifstream status(thread->path() / "status");
     for (std::string line; std::getline(status, line);) {
-      if (line.starts_with("State:") && line.find("sleeping") == std::string::npos) return {};
-      if (line.starts_with("Pid:") || line.find("ctxt_switches") != std::string::npos)
-        sleep += line;
+      if (line.starts_with("State:") && !line.contains("sleeping")) return {};
+      if (line.starts_with("Pid:") || line.contains("ctxt_switches")) sleep += line;
     }
   }
   if (error || sleep.empty()) return std::nullopt;

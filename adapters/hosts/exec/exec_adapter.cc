@@ -35,8 +35,7 @@ std::vector<std::string> relative_files_in(const std::string& command) {
   std::istringstream words(command);
   std::string word;
   for (bool first = true; words >> word; first = false) {
-    const bool names_file =
-        word.find('/') != std::string::npos || (!first && word.find('.') != std::string::npos);
+    const bool names_file = word.contains('/') || (!first && word.contains('.'));
     const bool plain =
         word.front() != '-' && word.find_first_of("'\"$~*=<>|&;(") == std::string::npos;
     if (names_file && plain && fs::path(word).is_relative()) files.push_back(word);

@@ -46,8 +46,8 @@ Result<ExecHello> hello_of(ExecChannel& channel, seconds wait) {
     // A table opens its first store to say hello.
     std::string crash = channel.has_exited() ? channel.crash_line(*channel.end()) : "";
     if (const auto frames = take_frames(crash);
-        !frames.empty() && (channel.end()->signal != 0 ||
-                            channel.end()->cause.find(kStackMark) != std::string::npos)) {
+        !frames.empty() &&
+        (channel.end()->signal != 0 || channel.end()->cause.contains(kStackMark))) {
       for (const std::string& frame : frames) crash += "\n  at " + frame;
       return Error(ErrorCode::kUnavailable, "in its first open, " + crash);
     }
@@ -82,7 +82,7 @@ std::optional<StoreFailure> crash_of_table(const ExecChannel& channel) {
   }
   // Go ends the process if a channel or a timer outlives its bubble, which is legal outside a test.
   if (const std::string_view line = std::string_view(end->cause).substr(0, end->cause.find('\n'));
-      line.starts_with("fatal error: ") && line.find(" synctest ") != std::string_view::npos) {
+      line.starts_with("fatal error: ") && line.contains(" synctest ")) {
     return std::nullopt;
   }
   return StoreFailure{StoreFailure::Kind::kCrash, channel.crash_line(*end), true};
@@ -90,7 +90,7 @@ std::optional<StoreFailure> crash_of_table(const ExecChannel& channel) {
 
 /// The program's own name for one of ExecBackend::nodes.
 std::string_view unmasked_node(const ExecHello& hello, std::string_view node) {
-  if (node.find("${") == std::string_view::npos) return node;
+  if (!node.contains("${")) return node;
   const auto found = std::ranges::find(hello.nodes, node, &mask_secrets);
   return found == hello.nodes.end() ? node : *found;
 }
@@ -372,7 +372,7 @@ Result<void> ExecBackend::ask_of_node(std::string_view op, std::string_view node
   if (const std::optional<ChildEnd> end = channel_->end(); !end) {
     fail_to_recover(failed + (is_late ? "no answer to restart (--call-timeout gives it longer)"
                                       : answer.error().text));
-  } else if (end->hung && end->how.find(R"("op":"restart")") != std::string::npos) {
+  } else if (end->hung && end->how.contains(R"("op":"restart")")) {
     // A program that hangs in an earlier request may never have begun with the restart.
     fail_to_recover(failed + "the adapter " + end->in_one_line());
   } else {

@@ -57,7 +57,7 @@ bool ExecChannel::has_ended_from_outside() const {
 
 std::string ExecChannel::crash_line(const ChildEnd& end) const {
   const std::lock_guard lock(mutex_);
-  const bool has_frames = end.cause.find(kStackMark) != std::string::npos;
+  const bool has_frames = end.cause.contains(kStackMark);
   const std::string output =
       has_frames || child_ == nullptr ? "" : raw_end_of(child_->errors_file());
   ChildEnd told = end;

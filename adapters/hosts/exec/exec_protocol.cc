@@ -88,7 +88,7 @@ constexpr std::array<std::string_view, 10> kPowers{
 bool has_power(const JsonNode& line, std::string_view name) {
   const JsonNode powers = line["powers"];
   const json& list = powers.parsed();
-  return list.is_array() && std::find(list.begin(), list.end(), json(name)) != list.end();
+  return list.is_array() && std::ranges::contains(list, json(name));
 }
 
 ExecSessionPowers session_powers_of(const JsonNode& line) {
@@ -282,7 +282,7 @@ Attempt<void> refuse_misspelt_fields(const json& hello) {
       "replicas",  "folder", "failover_ms", "reads_nodes", "process_per_client",
       "lock_step", "push",   "in_turn",     "closes",      "turns"};
   for (const auto& [name, value] : hello.items()) {
-    if (value.is_null() || std::ranges::find(kFields, name) != kFields.end()) continue;
+    if (value.is_null() || std::ranges::contains(kFields, name)) continue;
     const std::string given = folded_field(name);
     for (const std::string& field : kFields) {
       const std::string known = folded_field(field);
@@ -342,7 +342,7 @@ ExecFrame frame_of(const JsonNode& line) {
 std::optional<ExecFrame> api_frame_in(std::string_view line) {
   constexpr std::size_t kHeadBytes = 64;
   constexpr double kExactIdMax = 1e15;
-  if (line.substr(0, kHeadBytes).find("\"api\":") == std::string_view::npos) return std::nullopt;
+  if (!line.substr(0, kHeadBytes).contains("\"api\":")) return std::nullopt;
   const Datum all = parse_datum(line);
   const double id = all["id"].number();
   const bool has_id = id >= 1 && id < kExactIdMax && id == std::trunc(id);

@@ -41,8 +41,7 @@ std::optional<ScriptFrame> node_frame_in(const std::string& line) {
   ScriptFrame frame{"<anonymous>", rest};
   if (open != std::string::npos)
     frame = {rest.substr(0, open), rest.substr(open + 2, rest.rfind(')') - open - 2)};
-  const bool is_script =
-      frame.place.find("js:") != std::string::npos || frame.place.find("ts:") != std::string::npos;
+  const bool is_script = frame.place.contains("js:") || frame.place.contains("ts:");
   return is_script ? frame : ScriptFrame{};
 }
 
@@ -52,7 +51,7 @@ bool is_users_frame(const ScriptFrame& frame) {
        "/causalcheck/api.py", "/causalcheck/testing.py", "/_pytest/", "/pytest/", "/pluggy/",
        "/asyncio/", "/threading.py", "<frozen "});
   return !frame.place.empty() && std::ranges::none_of(kForeign, [&](std::string_view part) {
-    return frame.place.find(part) != std::string::npos;
+    return frame.place.contains(part);
   });
 }
 
@@ -70,7 +69,7 @@ std::string script_frames_in(std::string_view output) {
     line.erase(0, line.find_first_not_of(' '));
     if (line.starts_with("Current thread 0x")) frames.clear();
     std::optional<ScriptFrame> frame = python_frame_in(line);
-    if (frame) is_innermost_last = line.find(", in ") != std::string::npos;
+    if (frame) is_innermost_last = line.contains(", in ");
     if (!frame) frame = node_frame_in(line);
     if (frame && other_lines > kLinesBetweenMax) frames.clear();
     other_lines = frame ? 0 : other_lines + 1;

@@ -28,8 +28,7 @@ ChildSetup setup_with_folder() {
   for (const char* const name : {"ASAN_OPTIONS", "LSAN_OPTIONS", "MSAN_OPTIONS", "TSAN_OPTIONS",
                                  "UBSAN_OPTIONS", "GORACE"}) {
     const char* const options = std::getenv(name);
-    if (options == nullptr || std::string_view(options).find("log_path") == std::string_view::npos)
-      continue;
+    if (options == nullptr || !std::string_view(options).contains("log_path")) continue;
     setup.variables[name] = std::string(options) + ":log_path=stderr";
   }
   return setup;

@@ -360,7 +360,7 @@ bool NodePrograms::exchange(Clock::time_point deadline) {
   milliseconds wait =
       std::clamp(std::chrono::ceil<milliseconds>(deadline - Clock::now()), {}, kInspectionInterval);
   const auto has_line = [](const NodeProgram* one) {
-    return one->child_->unfinished().find('\n') != std::string_view::npos;
+    return one->child_->unfinished().contains('\n');
   };
   for (NodeProgram* const program : running_) {
     if (program == nullptr || program->has_ended_) continue;

@@ -113,7 +113,7 @@ Action file_call(const char* name, const char* path) { return {.text = name, .pa
 class RunningOnce {
  public:
   explicit RunningOnce(const void* once) : once_(once) {
-    while (std::find(all().begin(), all().end(), once) != all().end()) block({"call once", once});
+    while (std::ranges::contains(all(), once)) block({"call once", once});
     all().push_back(once);
   }
   ~RunningOnce() {

@@ -57,7 +57,7 @@ Result<std::unique_ptr<Session>> BroadcastBackend::open(const ClientInfo& client
 
 Result<std::vector<Entry>> BroadcastBackend::drain(std::string_view topic, std::string_view,
                                                    Runtime& runtime) {
-  if (std::find(topics_.begin(), topics_.end(), topic) == topics_.end()) {
+  if (!std::ranges::contains(topics_, topic)) {
     return not_a_topic(topic);
   }
   group_->advance(runtime);

@@ -40,7 +40,7 @@ BroadcastSession::~BroadcastSession() {
 }
 
 Result<Ack> BroadcastSession::commit(const Message& message, Time deadline) {
-  if (std::find(topics_.begin(), topics_.end(), message.topic) == topics_.end()) {
+  if (!std::ranges::contains(topics_, message.topic)) {
     return not_a_topic(message.topic);
   }
   if (runtime_.now() >= deadline) return Error(ErrorCode::kUnavailable, "no time left to send it");

@@ -170,7 +170,7 @@ class ScenarioReader {
   }
   [[nodiscard]] bool is_process(const std::string& name) const {
     const auto& known = scenario_.processes;
-    return std::find(known.begin(), known.end(), name) != known.end();
+    return std::ranges::contains(known, name);
   }
 
   Scenario scenario_{};

@@ -51,9 +51,8 @@ void ClientContext::add_own(const SiteWrites& writes, WriteId id) {
   const SiteWrite& write = writes[id];
   hear(write.stamp.clock);
   merge(writes, {{write.key, id}});
-  std::erase_if(near_, [&](WriteId one) {
-    return one == id || std::find(write.near.begin(), write.near.end(), one) != write.near.end();
-  });
+  std::erase_if(near_,
+                [&](WriteId one) { return one == id || std::ranges::contains(write.near, one); });
   near_.push_back(id);
 }
 

@@ -133,7 +133,7 @@ void VsyncBackend::use_link_faults(LinkFaults* faults) {
 }
 
 bool VsyncBackend::is_topic(std::string_view topic) const {
-  return std::find(topics_.begin(), topics_.end(), topic) != topics_.end();
+  return std::ranges::contains(topics_, topic);
 }
 
 void VsyncBackend::advance(Runtime& runtime) {

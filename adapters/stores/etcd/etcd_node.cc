@@ -419,7 +419,7 @@ Result<std::vector<std::string>> EtcdNode::folders(std::string_view prefix, nano
 Result<void> EtcdNode::healthy(nanoseconds limit) {
   const Result<HttpAnswer> answer = origin_.send({"GET", "/health", {}, {}}, limit);
   if (answer.has_error()) return answer.error();
-  if (answer->status == 200 && answer->body.find("\"true\"") != std::string::npos) return {};
+  if (answer->status == 200 && answer->body.contains("\"true\"")) return {};
   std::string why = etcd_reason(*answer);
   // Before 3.5 it does not say why.
   if (why.empty()) why = alarms(limit);

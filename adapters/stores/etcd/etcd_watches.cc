@@ -42,7 +42,7 @@ class EtcdWatchStream final : public WatchStream {
     }
     constexpr std::string_view kHeadEnd = "\r\n\r\n";
     const auto until = std::chrono::steady_clock::now() + limit;
-    while (unread_.find(kHeadEnd) == std::string::npos ||
+    while (!unread_.contains(kHeadEnd) ||
            unread_.find('\n', unread_.find(kHeadEnd) + kHeadEnd.size()) == std::string::npos) {
       if (!is_connected_)
         return Error(ErrorCode::kConnectionLost, authority + ": the watch was not created");

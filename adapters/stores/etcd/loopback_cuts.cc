@@ -114,7 +114,7 @@ Result<void> LoopbackCuts::tell(std::string commands) {
   const auto until = std::chrono::steady_clock::now() + kAnswerWait;
   std::string said;
   // It repeats the command below the complaint, and marks the place in the line after that.
-  while (said.find("\n" + end + "\n") == std::string::npos ||
+  while (!said.contains("\n" + end + "\n") ||
          said.find('^', said.find("\n" + end + "\n")) == std::string::npos) {
     const auto left =
         std::chrono::ceil<std::chrono::milliseconds>(until - std::chrono::steady_clock::now());

@@ -143,7 +143,7 @@ Result<void> FsStore::prepare_folder(const std::string& path) {
     const std::string here = path.substr(0, end);
     if (const int error = files_->make_folder(here); error == 0) {
       const auto& made = folders_created_;
-      if (std::find(made.begin(), made.end(), here) == made.end()) folders_created_.push_back(here);
+      if (!std::ranges::contains(made, here)) folders_created_.push_back(here);
     } else if (error != EEXIST) {
       return failed(ErrorCode::kRejected, "cannot make the folder", here, error);
     }

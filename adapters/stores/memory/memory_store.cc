@@ -34,7 +34,7 @@ bool are_leading_zeros(const char* at) {
 // The number that eight decimal digits are; kNoNumber when they are none.
 std::size_t eight_digits(const char* at) {
   auto v = word_at<std::uint64_t>(at);
-  if constexpr (std::endian::native == std::endian::big) v = __builtin_bswap64(v);
+  if constexpr (std::endian::native == std::endian::big) v = std::byteswap(v);
   // Each byte is from 0x30 to 0x39: the upper half is 3, also after adding 6.
   constexpr std::uint64_t kUpper = 0xF0F0F0F0F0F0F0F0U;
   constexpr std::uint64_t kThrees = 0x3030303030303030U;

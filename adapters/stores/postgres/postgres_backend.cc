@@ -275,7 +275,7 @@ Result<std::unique_ptr<Session>> PostgresBackend::open(const ClientInfo& client,
 Result<std::vector<Entry>> PostgresBackend::drain(std::string_view topic, std::string_view node,
                                                   Runtime&) {
   const std::vector<std::string>& topics = run_.run.topics;
-  if (std::find(topics.begin(), topics.end(), topic) == topics.end()) return not_a_topic(topic);
+  if (!std::ranges::contains(topics, topic)) return not_a_topic(topic);
   const Result<PostgresRole> role = find(node);
   if (role.has_error()) return role.error();
   const PostgresClock::time_point until = from_now(kDrainLimit);

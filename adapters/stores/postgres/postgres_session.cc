@@ -22,7 +22,7 @@ constexpr std::chrono::milliseconds kLookLeast{400};
 
 bool PostgresSession::is_topic(std::string_view topic) const {
   const std::vector<std::string>& topics = run_.run.topics;
-  return std::find(topics.begin(), topics.end(), topic) != topics.end();
+  return std::ranges::contains(topics, topic);
 }
 
 Result<Ack> PostgresSession::commit(const Message& message, Time deadline) {

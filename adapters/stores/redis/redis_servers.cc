@@ -151,7 +151,7 @@ Result<void> RedisServers::wait_for_links() {
     if (i == nodes_->primary() || !in_reach(i)) continue;
     while (true) {
       const std::optional<std::string> info = replication(i);
-      if (info && info->find("master_link_status:up") != std::string::npos) break;
+      if (info && info->contains("master_link_status:up")) break;
       if (Clock::now() >= until) {
         return Error(ErrorCode::kUnavailable,
                      fmt::format("redis-{} did not link to its primary; the end of its log:\n{}",

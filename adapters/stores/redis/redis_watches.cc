@@ -13,7 +13,7 @@ RedisConnection::Clock::time_point redis_deadline(Time limit) {
 std::string glob_of_prefix(const std::string& prefix) {
   std::string glob;
   for (const char c : prefix) {
-    if (std::string_view("*?[]\\").find(c) != std::string_view::npos) glob += '\\';
+    if (std::string_view("*?[]\\").contains(c)) glob += '\\';
     glob += c;
   }
   return glob + '*';

@@ -56,7 +56,7 @@ std::string canonical_query(std::string_view query) {
   while (!query.empty()) {
     const std::size_t end = query.find('&');
     std::string parameter(query.substr(0, end));
-    if (parameter.find('=') == std::string::npos) parameter += '=';
+    if (!parameter.contains('=')) parameter += '=';
     parameters.push_back(std::move(parameter));
     query = end == std::string_view::npos ? "" : query.substr(end + 1);
   }

@@ -140,7 +140,7 @@ Result<std::unique_ptr<Session>> SqliteBackend::open(const ClientInfo&, Runtime&
 
 Result<std::vector<Entry>> SqliteBackend::drain(std::string_view topic, std::string_view,
                                                 Runtime&) {
-  if (std::find(run_.run.topics.begin(), run_.run.topics.end(), topic) == run_.run.topics.end()) {
+  if (!std::ranges::contains(run_.run.topics, topic)) {
     return not_a_topic(topic);
   }
   SqliteStatement rows;

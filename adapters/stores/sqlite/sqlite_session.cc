@@ -80,7 +80,7 @@ int SqliteSession::prepare(SqliteSynchronous synchronous) {
 
 bool SqliteSession::is_topic(std::string_view topic) const {
   const std::vector<std::string>& topics = run_.run.topics;
-  return std::find(topics.begin(), topics.end(), topic) != topics.end();
+  return std::ranges::contains(topics, topic);
 }
 
 Result<Ack> SqliteSession::commit(const Message& message, Time deadline) {

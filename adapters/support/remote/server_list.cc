@@ -25,7 +25,7 @@ ServerList split_server_list(std::string_view text) {
 
 std::string with_default_port(std::string_view host, std::uint16_t port) {
   const bool stays = host.find_first_not_of("0123456789") == std::string_view::npos ||
-                     (host.find(':') != std::string_view::npos && !host.ends_with(']'));
+                     (host.contains(':') && !host.ends_with(']'));
   return stays ? std::string(host) : std::string(host) + ":" + std::to_string(port);
 }
 

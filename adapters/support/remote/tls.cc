@@ -19,7 +19,7 @@ Result<std::shared_ptr<const TlsContext>> TlsSettings::load(bool by_default,
   const auto refuse = [this](std::string_view why) {
     return Error(ErrorCode::kRejected, fmt::format("{}: {}", url_.name, why));
   };
-  if (url_.address.find("://") != std::string::npos) {
+  if (url_.address.contains("://")) {
     return refuse("write the address without http:// or https://, and add ?tls=on for https");
   }
   if (!files_.key.empty() && files_.cert.empty()) return refuse("key= needs cert= as well");

@@ -101,7 +101,7 @@ inline bool stop(pid_t root, std::string_view states = "TtZX") {
     for (const pid_t pid : all) {
       for (const auto& [thread, status] : statuses_in(threads_folder(pid))) {
         if (round == 0 || status.state != 'T') ::syscall(SYS_tgkill, pid, thread, SIGSTOP);
-        is_running = is_running || states.find(status.state) == std::string_view::npos;
+        is_running = is_running || !states.contains(status.state);
       }
     }
     // A process may have started another one just before it stopped.

@@ -145,7 +145,7 @@ std::string Server::last_words() const {
   file.seekg(static_cast<std::streamoff>(begin));
   std::string words{std::istreambuf_iterator<char>(file), {}};
   // Whole lines, if there is more than one.
-  if (begin > 0 && words.find('\n') != std::string::npos) words.erase(0, words.find('\n') + 1);
+  if (begin > 0 && words.contains('\n')) words.erase(0, words.find('\n') + 1);
   if (begin > 0) words.erase(0, rest_of_cut_secret(words));
   std::string text;
   std::istringstream lines(scrub_secrets(words));

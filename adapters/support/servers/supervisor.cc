@@ -125,7 +125,7 @@ Result<std::string> Supervisor::exchange(std::string_view command, int* passed) 
   const auto failed = [](std::string why) {
     return Error(ErrorCode::kUnavailable, std::move(why));
   };
-  if (command.find('\n') != std::string_view::npos) return failed("a name holds a line end");
+  if (command.contains('\n')) return failed("a name holds a line end");
   const std::lock_guard lock(mutex_);
   const std::string line = fmt::format("{}\n", command);
   const ssize_t sent = ::send(socket_, line.data(), line.size(), MSG_NOSIGNAL);

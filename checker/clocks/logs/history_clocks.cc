@@ -74,7 +74,7 @@ std::vector<std::uint32_t> EventClocks::past_of(std::uint32_t event) const {
 
 std::string log_lane_of(const History& history) {
   std::string name = "log";
-  while (std::find(history.clients.begin(), history.clients.end(), name) != history.clients.end()) {
+  while (std::ranges::contains(history.clients, name)) {
     name.insert(name.begin(), '_');
   }
   return name;

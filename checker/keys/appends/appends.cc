@@ -135,7 +135,7 @@ class AppendFinder {
 
   void expect_absent(OperationIndex read, OperationIndex later_write) {
     const auto shown = appends_.shown_by(history_, read);
-    if (std::find(shown.begin(), shown.end(), later_write) == shown.end()) return;
+    if (!std::ranges::contains(shown, later_write)) return;
     note(appends_.internal, Reason::kFuture, Anomaly::kInternal, {read, later_write});
   }
 

@@ -132,7 +132,7 @@ class View {
   /// False when `author` comes before `writer`.
   bool put_before(TransactionIndex writer, TransactionIndex author, bool& changed) {
     std::vector<TransactionIndex>& before = forced_[author];
-    if (std::find(before.begin(), before.end(), writer) != before.end()) return true;
+    if (std::ranges::contains(before, writer)) return true;
     if (comes_before(author, writer)) return false;
     if (before.empty()) touched_.push_back(author);
     before.push_back(writer);

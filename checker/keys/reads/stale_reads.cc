@@ -225,8 +225,7 @@ OperationIndex StaleReads::known_write(const Reader& at, OperationIndex shown) c
 /// Whether the session knows what a transaction wrote: it ran it, or read from it, or that
 /// happened before something of the kind.
 bool StaleReads::is_known(TransactionIndex writer) const {
-  return order_.knows(known_, writer) ||
-         std::find(read_here_.begin(), read_here_.end(), writer) != read_here_.end();
+  return order_.knows(known_, writer) || std::ranges::contains(read_here_, writer);
 }
 
 /// A newer version among `writes`, which are the first of one session.

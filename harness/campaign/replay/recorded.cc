@@ -35,7 +35,7 @@ bool is_cut_off(const History& history) {
 
 /// Whether `bytes` begin with the header of a history.
 bool begins_as_history(std::string_view bytes) {
-  return bytes.substr(0, bytes.find('\n')).find(kHistoryFormat) != std::string_view::npos;
+  return bytes.substr(0, bytes.find('\n')).contains(kHistoryFormat);
 }
 
 Attempt<Recorded> recorded_in_entry(const std::string& path, std::string_view bytes) {

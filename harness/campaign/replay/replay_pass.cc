@@ -98,9 +98,9 @@ std::string ReplayPass::difference(const Plan& plan, std::string_view sentence) 
   if (!has_closed_ &&
       has([](const ScriptEntry& one) { return one.invocation.closes_while_busy(); }))
     return "it needs close in the table, and concurrent_close in the contract";
-  const bool had_stable_results =
-      recorded_ != nullptr ? offer_in(*recorded_).contract.has_stable_results
-                           : sentence.find("an earlier result of ") != std::string_view::npos;
+  const bool had_stable_results = recorded_ != nullptr
+                                      ? offer_in(*recorded_).contract.has_stable_results
+                                      : sentence.contains("an earlier result of ");
   if (had_stable_results && !offer_.contract.has_stable_results)
     return "it failed with stable_results, which the contract no longer has";
   if (!offer_.overlaps && has([](const ScriptEntry& one) { return one.start != 0; }))

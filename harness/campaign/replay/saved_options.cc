@@ -27,8 +27,7 @@ std::optional<std::uint32_t> moved_choice(const Datum& then, std::uint32_t index
   const auto found = std::ranges::find(now.items(), value);
   if (found != now.items().end()) return static_cast<std::uint32_t>(found - now.items().begin());
   // An address or a path differs from process to process, so only the position identifies it.
-  const bool varies = value["$"].text().find("0x") != std::string::npos ||
-                      value.json().find('/') != std::string::npos;
+  const bool varies = value["$"].text().contains("0x") || value.json().contains('/');
   return varies && then.items().size() == now.items().size() ? std::optional(index) : std::nullopt;
 }
 

@@ -176,7 +176,7 @@ std::optional<CampaignRecord> read_old_bookmark(const std::string& path, Campaig
   const std::string line = text->substr(text->rfind('\n') + 1);
   std::istringstream words(line);
   const std::vector<std::uint64_t> numbers{std::istream_iterator<std::uint64_t>(words), {}};
-  if (text->find(hex_hash(line)) == std::string::npos || numbers.size() < kNumbersFromRuns) {
+  if (!text->contains(hex_hash(line)) || numbers.size() < kNumbersFromRuns) {
     return std::nullopt;
   }
   asked.version.program = "of an earlier build";

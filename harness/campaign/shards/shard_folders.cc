@@ -31,8 +31,7 @@ void list_json_files(const fs::path& path, std::set<fs::path>& seen, std::set<fs
 bool begins_as_corpus_entry(const fs::path& path) {
   std::string head(64, '\0');
   std::ifstream(path).read(head.data(), static_cast<std::streamsize>(head.size()));
-  return head.find('"' + std::string(kCorpusFormat) + '"') != std::string::npos ||
-         head.starts_with(kSyncEntryHead);
+  return head.contains('"' + std::string(kCorpusFormat) + '"') || head.starts_with(kSyncEntryHead);
 }
 
 }  // namespace

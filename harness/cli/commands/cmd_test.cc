@@ -91,7 +91,7 @@ FuzzArguments flags_of_test(const TestArguments& a, const TestVariables& variabl
   if (!variables.faults.empty() && (variables.faults != flags.faults || !flags.faults_given)) {
     flags.faults = variables.faults;
     flags.faults_given = true;
-    if (flags.faults.find("power-loss") == std::string::npos) flags.file_system.clear();
+    if (!flags.faults.contains("power-loss")) flags.file_system.clear();
   }
   return flags;
 }

@@ -30,7 +30,7 @@ std::string meant_by(const std::string& name) {
   std::vector<std::string> names{"flake", "planted"};
   for (const AdapterKind& kind : adapters()) names.emplace_back(kind.name);
   for (const LeftOut& left_out : left_out_adapters()) names.emplace_back(left_out.name);
-  if (std::find(names.begin(), names.end(), name) != names.end()) return {};
+  if (std::ranges::contains(names, name)) return {};
   return did_you_mean(name, names);
 }
 

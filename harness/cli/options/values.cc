@@ -20,7 +20,7 @@ ValueCheck whole_number(std::uint64_t low, std::uint64_t high) {
 
 ValueCheck one_of(std::vector<std::string> words) {
   return [words = std::move(words)](const std::string& word) -> std::string {
-    if (std::find(words.begin(), words.end(), word) != words.end()) return {};
+    if (std::ranges::contains(words, word)) return {};
     return knows_not(words, word);
   };
 }

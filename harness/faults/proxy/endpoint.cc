@@ -23,7 +23,7 @@ std::string without_secret(std::string_view text) {
 }
 
 Attempt<Endpoint> parse_endpoint(std::string_view text, std::string_view default_host) {
-  if (text.find('@') != std::string_view::npos) {
+  if (text.contains('@')) {
     return no_endpoint(text, "it must not contain a user or password");
   }
   Endpoint endpoint;
@@ -37,7 +37,7 @@ Attempt<Endpoint> parse_endpoint(std::string_view text, std::string_view default
   } else if (const std::size_t colon = text.rfind(':'); colon != std::string_view::npos) {
     endpoint.host = text.substr(0, colon);
     port = text.substr(colon + 1);
-    if (endpoint.host.find(':') != std::string::npos) {
+    if (endpoint.host.contains(':')) {
       return no_endpoint(text, "an IPv6 address needs brackets");
     }
   }
@@ -71,7 +71,7 @@ bool is_loopback(const std::string& host) {
 }
 
 std::string to_string(const Endpoint& endpoint) {
-  const bool ipv6 = endpoint.host.find(':') != std::string::npos;
+  const bool ipv6 = endpoint.host.contains(':');
   const std::string host = ipv6 ? "[" + endpoint.host + "]" : endpoint.host;
   return fmt::format("{}:{}", host, endpoint.port);
 }

@@ -7,7 +7,7 @@ namespace causalcheck::foreign {
 
 void AppendedTexts::add(std::string_view piece, keys::Value value) {
   if (piece.empty() || !pieces_.emplace(piece, value).second) return;
-  if (std::find(lengths_.begin(), lengths_.end(), piece.size()) == lengths_.end()) {
+  if (!std::ranges::contains(lengths_, piece.size())) {
     lengths_.push_back(piece.size());
   }
 }

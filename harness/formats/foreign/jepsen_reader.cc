@@ -27,9 +27,7 @@ struct Place {
 class JepsenReader {
  public:
   JepsenReader(std::string_view text, Recording& recording)
-      : text_(text),
-        rules_{.has_lists = text.find("append") != std::string_view::npos},
-        recording_(recording) {}
+      : text_(text), rules_{.has_lists = text.contains("append")}, recording_(recording) {}
 
   Attempt<void> read() {
     JepsenHistory history(recording_, rules_);
@@ -123,8 +121,7 @@ Attempt<void> read_jepsen(std::string_view text, Recording& recording) {
 }
 
 Attempt<void> read_jepsen_log(std::string_view text, Recording& recording) {
-  JepsenHistory history(
-      recording, {.fails_tell = true, .has_lists = text.find("append") != std::string_view::npos});
+  JepsenHistory history(recording, {.fails_tell = true, .has_lists = text.contains("append")});
   Lines lines(text);
   while (lines.next()) {
     const std::string_view line = lines.line();

@@ -29,9 +29,7 @@ constexpr std::array<std::pair<std::string_view, Format>, 12> kMembers{{
 constexpr std::array<std::string_view, 10> kOwnMembers{
     "format", "client", "op", "fault", "leaves", "released", "held", "note", "backend", "choices"};
 
-bool is_own_member(std::string_view name) {
-  return std::find(kOwnMembers.begin(), kOwnMembers.end(), name) != kOwnMembers.end();
-}
+bool is_own_member(std::string_view name) { return std::ranges::contains(kOwnMembers, name); }
 
 /// The format of the map that comes next, told by its members.
 std::optional<Format> format_of_map(FormReader& reader) {
@@ -102,8 +100,7 @@ std::optional<Format> recognise(std::string_view text) {
       }
       if (reader.comes('#')) return Format::kJepsen;
       if (reader.comes('[')) return Format::kDbcop;
-      if (line.find(":=") != std::string_view::npos || line.find("==") != std::string_view::npos)
-        return Format::kHist;
+      if (line.contains(":=") || line.contains("==")) return Format::kHist;
       break;
     }
     default:

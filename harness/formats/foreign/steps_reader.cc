@@ -50,8 +50,7 @@ Attempt<void> read_steps(std::string_view text, Recording& recording) {
       found = name == "ops";
       if (!found && reader.next() && name == "model") {
         // Says that of two concurrent writes the larger one stays.
-        recording.versions_ascend =
-            reader.forms().front().text.find("max-write-wins") != std::string_view::npos;
+        recording.versions_ascend = reader.forms().front().text.contains("max-write-wins");
       }
     }
   }

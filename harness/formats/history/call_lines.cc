@@ -96,7 +96,7 @@ Attempt<void> refuse_misspelt_members(const nlohmann::json& line) {
   constexpr std::array<std::string_view, 7> kUsualMembers{"note", "method", "by",    "start",
                                                           "end",  "args",   "result"};
   for (const auto& member : line.items()) {
-    if (std::ranges::find(kUsualMembers, member.key()) != kUsualMembers.end()) continue;
+    if (std::ranges::contains(kUsualMembers, member.key())) continue;
     std::string word = member.key();
     for (char& c : word) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
     for (const std::vector<std::string_view>& words : optional_invoke_members()) {

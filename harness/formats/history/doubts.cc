@@ -22,7 +22,7 @@ constexpr std::size_t kPairsNamed = 3;
 /// Whether a member of this value, were it read, would say anything.
 bool says_something(std::string_view text) {
   constexpr std::array<std::string_view, 5> kNothingSaid{"null", "false", "\"\"", "[]", "{}"};
-  return std::find(kNothingSaid.begin(), kNothingSaid.end(), text) == kNothingSaid.end();
+  return !std::ranges::contains(kNothingSaid, text);
 }
 
 /// Whether `meant` is one of those that say what is kept, each of which has a few words. Many a

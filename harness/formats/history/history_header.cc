@@ -289,7 +289,7 @@ Attempt<ParsedHeader> parse_header(JsonFieldReader& reader, const std::vector<Js
   parsed.version = *version;
   HistoryHeader& header = parsed.header;
   parsed.clients = members.names("clients");
-  if (std::find(parsed.clients.begin(), parsed.clients.end(), kDrainName) != parsed.clients.end()) {
+  if (std::ranges::contains(parsed.clients, kDrainName)) {
     return Refusal::because("\"clients\" must not list \"_drain\", which is not a client");
   }
   const auto backend_text = members.text("backend",

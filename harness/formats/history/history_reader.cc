@@ -197,8 +197,8 @@ class HistoryReader {
     shows_slots_ = shows_slots_ || operation.slot != kNoSlot;
     history.operations.push_back(operation);
     line_of_operation_.push_back(static_cast<std::uint32_t>(input_.line_number()));
-    if (std::find(line.unknown.begin(), line.unknown.end(), "if") != line.unknown.end() &&
-        operation.is_write() && unread_conditions_++ == 0) {
+    if (std::ranges::contains(line.unknown, "if") && operation.is_write() &&
+        unread_conditions_++ == 0) {
       first_unread_condition_ = input_.line_number();
     }
     if (!line.unknown.empty() && doubts_.is_odd(line.unknown)) {

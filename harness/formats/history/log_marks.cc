@@ -50,7 +50,7 @@ std::string_view without_punctuation(std::string_view name) {
   constexpr std::pair<char, char> kBrackets[] = {{'(', ')'}, {'[', ']'}, {'{', '}'}, {'<', '>'}};
   while (!name.empty()) {
     const char last = name.back();
-    const bool ends_sentence = std::string_view(".,;:!?").find(last) != std::string_view::npos;
+    const bool ends_sentence = std::string_view(".,;:!?").contains(last);
     const bool ends_quote =
         (last == '"' || last == '\'' || last == '`') && count(name, last) % 2 != 0;
     const bool ends_bracket =
@@ -96,7 +96,7 @@ std::optional<MarkKind> nearest_mark(std::string_view given) {
   for (const auto& [form, kind] : kForms) {
     if (word == form) return kind;
   }
-  if (std::find(std::begin(kNoMarks), std::end(kNoMarks), word) != std::end(kNoMarks)) {
+  if (std::ranges::contains(kNoMarks, word)) {
     return std::nullopt;
   }
   for (const MarkKind kind : kMarkKinds) {

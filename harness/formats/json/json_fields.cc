@@ -86,7 +86,7 @@ std::string members_besides(const std::vector<JsonField>& fields,
                             const std::vector<std::string_view>& known) {
   std::string members;
   for (const JsonField& field : fields) {
-    if (std::find(known.begin(), known.end(), field.key) != known.end()) continue;
+    if (std::ranges::contains(known, field.key)) continue;
     if (!members.empty()) members.push_back(',');
     append_json_string(members, field.key);
     members.push_back(':');

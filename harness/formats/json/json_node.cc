@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "harness/formats/json/json_text.h"
@@ -64,7 +65,7 @@ std::vector<JsonNode> JsonNode::list(std::size_t size_max) const {
 
 void JsonNode::expect_only(const std::vector<std::string>& known) const {
   for (const std::string& name : member_names()) {
-    if (!problem_->empty() || std::find(known.begin(), known.end(), name) != known.end()) continue;
+    if (!problem_->empty() || std::ranges::contains(known, name)) continue;
     *problem_ =
         fmt::format("\"{}\" has no meaning here; known are {}{}", shown((*this)[name].name_),
                     shown(listed(known), 200), did_you_mean(name, known, '"'));

@@ -86,7 +86,7 @@ simdjson::simdjson_result<JsonText> whole_text(ondemand::value& value,
 }
 
 std::string not_json(simdjson::error_code error, std::string_view text) {
-  if (text.find('\0') != std::string_view::npos) return "holds a NUL byte";
+  if (text.contains('\0')) return "holds a NUL byte";
   switch (error) {
     case simdjson::UTF8_ERROR:
       return "is not valid UTF-8";

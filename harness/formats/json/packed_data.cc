@@ -25,8 +25,6 @@ constexpr unsigned kKindBits = 3;
 
 constexpr char kNewlineInText = '\xFF';  // UTF-8 has no such byte
 
-std::uint64_t with_bytes_reversed(std::uint64_t bits) { return __builtin_bswap64(bits); }
-
 void pack_head(Datum::Kind kind, std::uint64_t size, std::string& out) {
   pack_count(size << kKindBits | static_cast<std::uint64_t>(kind), out);
 }
@@ -48,7 +46,7 @@ void pack_at(const Datum& datum, int depth, std::string& out) {
   if (!datum.is_list() && !datum.is_object()) {
     pack_head(datum.kind(), datum.is_true() ? 1 : 0, out);
     if (datum.is_number())
-      pack_count(with_bytes_reversed(std::bit_cast<std::uint64_t>(datum.number())), out);
+      pack_count(std::byteswap(std::bit_cast<std::uint64_t>(datum.number())), out);
     return;
   }
   if (depth >= kDatumDepthMax) return pack(note_of_depth(), out);
@@ -90,12 +88,12 @@ Datum PackedReader::datum_at(int depth) {
   const std::uint64_t size = head >> kKindBits;
   if (kind == kNull) return {};
   if (kind == kBoolean) return Datum::of_boolean(size != 0);
-  if (kind == kNumber) return Datum::of_number(std::bit_cast<double>(with_bytes_reversed(count())));
+  if (kind == kNumber) return Datum::of_number(std::bit_cast<double>(std::byteswap(count())));
   if (size > rest_.size()) refuse_packed_data();
   if (kind == kText) {
     const std::string_view bytes = rest_.substr(0, size);
     rest_.remove_prefix(size);
-    if (bytes.find(kNewlineInText) == std::string_view::npos) return Datum::of_text(bytes);
+    if (!bytes.contains(kNewlineInText)) return Datum::of_text(bytes);
     std::string text(bytes);
     replace_from(0, kNewlineInText, '\n', text);
     return text;

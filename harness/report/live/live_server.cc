@@ -79,7 +79,7 @@ struct Shared {
   /// Whether `host` is an address that is served here. A name could have been made to point here
   /// by whoever wrote the page that asks.
   [[nodiscard]] bool serves(const std::string& host) const {
-    if (std::find(hosts.begin(), hosts.end(), host) != hosts.end()) return true;
+    if (std::ranges::contains(hosts, host)) return true;
     const std::string end = fmt::format(":{}", port);
     if (!any_literal || !host.ends_with(end)) return false;
     std::string literal = host.substr(0, host.size() - end.size());
@@ -190,8 +190,7 @@ class LiveSession : public std::enable_shared_from_this<LiveSession> {
       request.scenario = scenario->get<std::string>();
     }
     const std::vector<std::string>& known = shared_.options.scenarios;
-    if (!request.scenario.empty() &&
-        std::find(known.begin(), known.end(), request.scenario) == known.end()) {
+    if (!request.scenario.empty() && !std::ranges::contains(known, request.scenario)) {
       complain("there is no such scenario here");
       return;
     }
@@ -199,8 +198,7 @@ class LiveSession : public std::enable_shared_from_this<LiveSession> {
     if (faults != command.end() && faults->is_array()) {
       for (const json& fault : *faults) {
         const std::vector<std::string>& kinds = shared_.options.faults;
-        if (!fault.is_string() ||
-            std::find(kinds.begin(), kinds.end(), fault.get<std::string>()) == kinds.end()) {
+        if (!fault.is_string() || !std::ranges::contains(kinds, fault.get<std::string>())) {
           complain("there is no such fault here");
           return;
         }

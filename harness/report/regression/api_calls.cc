@@ -49,8 +49,7 @@ std::string_view obstacle_to_direct_test(const ShrinkResult& shrunk, const Serve
     return "calls in tight loops, and a check of them all";
   const bool has_secret = std::ranges::any_of(
       store.arguments, [](const std::string& word) { return scrub_secrets(word) != word; });
-  if (store.given.empty() || has_secret ||
-      mask_secrets(shrunk.plan.backend).find("${") != std::string::npos) {
+  if (store.given.empty() || has_secret || mask_secrets(shrunk.plan.backend).contains("${")) {
     return "the schedule, the folder or the settings that CausalCheck gives the adapter";
   }
   if (!keeps_only_latest(history.declared) || history.nodes.size() > 1 ||
@@ -212,9 +211,7 @@ bool is_fatal_crash(const History& history) {
   const FaultWindow* const failure = failure_in(history);
   if (failure == nullptr || failure->kind != to_string(StoreFailure::Kind::kCrash)) return false;
   // An exit with code 0 would pass for success, and the other sanitizers report and go on.
-  const auto says = [failure](const char* text) {
-    return failure->detail.find(text) != std::string::npos;
-  };
+  const auto says = [failure](const char* text) { return failure->detail.contains(text); };
   return says(kSanitizerMark) ? says("AddressSanitizer") : !says("exit code 0");
 }
 

@@ -373,7 +373,7 @@ class Writer {
     for (const std::string name :
          {"asyncio", "concurrent.futures", "contextlib", "inspect", "os", "random", "runpy", "sys",
           "tempfile", "threading", "time", "types"}) {
-      if (code.find(name + '.') != std::string::npos) text += "import " + name + '\n';
+      if (code.contains(name + '.')) text += "import " + name + '\n';
     }
     return text;
   }

@@ -50,7 +50,7 @@ std::string language_of_command(const std::string& backend) {
   std::istringstream words(backend.substr(backend.find(':') + 1));
   for (std::string word; words >> word;) {
     const std::string name = word.substr(word.rfind('/') + 1);
-    if (word.find('=') != std::string::npos) continue;
+    if (word.contains('=')) continue;
     if (name == "node") return "node";
     if (name.starts_with("python")) return "python";
   }
@@ -61,8 +61,7 @@ std::string language_of_command(const std::string& backend) {
 /// None if they would need quotes.
 std::optional<std::string> loaders_in(const std::string& backend, const std::string& file) {
   const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 ||
-           std::string_view(" -_=./@:,").find(static_cast<char>(c)) != std::string_view::npos;
+    return std::isalnum(c) != 0 || std::string_view(" -_=./@:,").contains(static_cast<char>(c));
   };
   std::istringstream words(backend.substr(backend.find(':') + 1));
   std::string word;

@@ -97,7 +97,7 @@ std::string helpers_for(
     std::initializer_list<std::pair<std::string_view, std::string_view>> helpers) {
   std::string text;
   for (const auto& [name, definition] : helpers) {
-    if (code.find(std::string(name) + '(') != std::string::npos) text += definition;
+    if (code.contains(std::string(name) + '(')) text += definition;
   }
   return text;
 }

@@ -61,7 +61,7 @@ std::vector<std::string> CheckedBackend::nodes() const {
 
 Result<std::vector<Entry>> CheckedBackend::drain(std::string_view topic, std::string_view node,
                                                  Runtime& runtime) {
-  assert(std::find(topics_.begin(), topics_.end(), topic) != topics_.end());
+  assert(std::ranges::contains(topics_, topic));
   Result<std::vector<Entry>> answer = inner_.drain(topic, node, runtime);
   if (answer.has_error()) return answer;
   Problems problems;

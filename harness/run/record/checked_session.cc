@@ -182,7 +182,7 @@ void CheckedSession::check_reply(const Call& call, const Reply& reply, Problems&
   for (std::size_t i = 0; i < reply.items.size(); ++i) {
     const ReplyItem& item = reply.items[i];
     if (call.verb == Verb::kReceive && reply.topics &&
-        std::ranges::find(backend_.topics_, (*reply.topics)[i]) == backend_.topics_.end()) {
+        !std::ranges::contains(backend_.topics_, (*reply.topics)[i])) {
       problems.add(fmt::format("'{}' is not a topic of this run", (*reply.topics)[i]));
     }
     if (fits && call.steps[i].action != StepAction::kGet) {

@@ -22,13 +22,13 @@ constexpr std::size_t kStepDigitsMax = 10;
 // Writes `value` as eight hex digits.
 void put_hex8(char* at, std::uint32_t value) {
   // All digits at once, the first in the lowest byte: halves apart, bytes, then half bytes.
-  std::uint64_t digits = __builtin_bswap32(value);
+  std::uint64_t digits = std::byteswap(value);
   digits = (digits | digits << 16U) & 0x0000FFFF0000FFFFU;
   digits = (digits | digits << 8U) & 0x00FF00FF00FF00FFU;
   digits = (digits >> 4U | digits << 8U) & 0x0F0F0F0F0F0F0F0FU;
   const std::uint64_t letters = (digits + 0x0606060606060606U) >> 4U & 0x0101010101010101U;
   digits += 0x3030303030303030U + letters * ('a' - 10 - '0');
-  if constexpr (std::endian::native == std::endian::big) digits = __builtin_bswap64(digits);
+  if constexpr (std::endian::native == std::endian::big) digits = std::byteswap(digits);
   std::memcpy(at, &digits, sizeof(digits));
 }
 
@@ -41,7 +41,7 @@ void put_hex16(char* at, std::uint64_t value) {
 std::uint32_t parse_hex8(const char* at) {
   std::uint64_t bytes = 0;
   std::memcpy(&bytes, at, sizeof(bytes));
-  if constexpr (std::endian::native == std::endian::big) bytes = __builtin_bswap64(bytes);
+  if constexpr (std::endian::native == std::endian::big) bytes = std::byteswap(bytes);
   // Eight digits at once, the first in the lowest byte: their values, then joined two by two.
   std::uint64_t joined = (bytes & 0x0F0F0F0F0F0F0F0FU) + 9 * (bytes >> 6U & 0x0101010101010101U);
   joined = (joined << 4U | joined >> 8U) & 0x00FF00FF00FF00FFU;

@@ -229,7 +229,7 @@ void Recorder::note_kept_connection(const ClientCall& made) {
 // A listing returned `names`, and no value for the key of `read`.
 Observed Recorder::answered_by_name(OperationIndex read, const std::vector<std::string>& names) {
   const Operation listing = history_.operations[read];
-  const bool is_named = std::ranges::find(names, history_.topics[listing.topic]) != names.end();
+  const bool is_named = std::ranges::contains(names, history_.topics[listing.topic]);
   if (!is_named || !records_calls_) return answered(read, nullptr, nullptr);
   const NamedKey named = what_name_shows(listing, history_, variants_);
   if (named.is_allowed) return answered(read, nullptr, nullptr);

@@ -5,6 +5,7 @@
 
 #include <cassert>
 #include <new>
+#include <utility>
 
 #include "harness/run/schedule/stack_guard.h"
 
@@ -72,7 +73,7 @@ void Fiber::enter(boost::context::detail::transfer_t from) {
   self.life_ = Life::kEnded;
   self.leave_for(next, nullptr);  // nullptr: its fake stack is not needed again
   boost::context::detail::jump_fcontext(next.context_, &self);
-  __builtin_unreachable();
+  std::unreachable();
 }
 
 ExceptionProbe::ExceptionProbe()

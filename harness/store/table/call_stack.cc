@@ -140,15 +140,14 @@ std::vector<std::string> CallStack::user_frames() const {
     const CodePlace place = cached_place_of_code(static_cast<const char*>(back) - 1);
     if (place.function == nullptr) continue;
     const std::string_view name = place.function;
-    if (name.find("11causalcheck12OpenApiStore") != std::string_view::npos ||
-        name.find("11causalcheck11NodeNetwork3run") != std::string_view::npos ||
-        name.find("11causalcheck11NodeNetwork7perform") != std::string_view::npos ||
+    if (name.contains("11causalcheck12OpenApiStore") ||
+        name.contains("11causalcheck11NodeNetwork3run") ||
+        name.contains("11causalcheck11NodeNetwork7perform") ||
         frames.size() == ErrorFacts::kFramesMax) {
       break;
     }
     if (!is_library_code(place)) add(short_function_name(place.function), place);
-    if (wrapper.function == nullptr && name.find("5VerbsI") != std::string_view::npos)
-      wrapper = place;
+    if (wrapper.function == nullptr && name.contains("5VerbsI")) wrapper = place;
   }
   if (frames.empty() && wrapper.function != nullptr && frames_have_addresses)
     add("the verb", wrapper);

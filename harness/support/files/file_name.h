@@ -13,9 +13,7 @@ namespace causalcheck {
 /// a hash, so that it stays distinct.
 [[nodiscard]] inline std::string uploadable_name(std::string_view name) {
   constexpr std::size_t kHashDigits = 6;
-  const auto is_refused = [](char c) {
-    return std::string_view("/\"*:<>?|\r\n").find(c) != std::string_view::npos;
-  };
+  const auto is_refused = [](char c) { return std::string_view("/\"*:<>?|\r\n").contains(c); };
   std::string plain(name);
   std::ranges::replace_if(plain, is_refused, '_');
   if (plain.starts_with('.')) plain.front() = '_';

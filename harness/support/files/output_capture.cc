@@ -34,8 +34,7 @@ OutputCapture::~OutputCapture() {
   const std::string held = text();
   ::dup2(output_.get(), STDOUT_FILENO);
   ::dup2(errors_.get(), STDERR_FILENO);
-  const bool has_report = held.find("Sanitizer: ") != std::string::npos ||
-                          held.find(": runtime error: ") != std::string::npos;
+  const bool has_report = held.contains("Sanitizer: ") || held.contains(": runtime error: ");
   if (!is_discarded_ || has_report) std::cerr << held;
 }
 

@@ -98,8 +98,8 @@ class TextInput::Impl {
     }
     // CR alone ends the lines of a file that has no other line end.
     const std::size_t first = text_.find('\r');
-    cr_ends_lines_ = first != std::string::npos && first + 1 < text_.size() &&
-                     text_.find('\n') == std::string::npos;
+    cr_ends_lines_ =
+        first != std::string::npos && first + 1 < text_.size() && !text_.contains('\n');
     check(begin_);
     return {};
   }

@@ -256,7 +256,7 @@ void read_members(JsonMembers<> json, LoadedPlan& loaded) {
   json["hash"].read(loaded.stored_hash);
   json["seed"].read(plan.seed);
   json["backend"].read(plan.backend);
-  if (plan.backend.find('\0') != std::string::npos)
+  if (plan.backend.contains('\0'))
     json["backend"].refuse("free of \\u0000, at which a command would end");
   json["clients"].read(plan.clients);
   json["topics"].read(plan.topics);

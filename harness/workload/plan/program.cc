@@ -20,9 +20,7 @@ std::string program_text(const CallProgram& program) {
 }
 
 Attempt<CallProgram> parse_program(std::string_view text) {
-  const auto is_call = [](char c) {
-    return std::string_view("wrdc").find(c) != std::string_view::npos;
-  };
+  const auto is_call = [](char c) { return std::string_view("wrdc").contains(c); };
   CallProgram program(1);
   char last = ',';
   for (std::size_t at = 0; at < text.size(); last = text[at++]) {

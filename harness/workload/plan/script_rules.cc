@@ -139,7 +139,7 @@ std::string problem_beside_burst(const ScriptEntry& entry, const Plan& plan) {
   const bool is_plain = entry.is(Verb::kInvoke) && plan.faults.empty() && entry.start == 0 &&
                         entry.sent == 0 && !entry.reconnects && !entry.is_unanswered &&
                         entry.delays == CallDelays{} && entry.awaits == ScriptEntry::Await::kNo &&
-                        entry.client.find('~') == std::string::npos && entry.points.empty();
+                        !entry.client.contains('~') && entry.points.empty();
   if (!is_plain) {
     return "is in a script with a burst, which can have only a table's calls, without faults, "
            "spans, waits or delays";
@@ -381,7 +381,7 @@ void fit_to_script(Plan& plan) {
   }
   plan.topics = std::max(plan.topics, static_cast<std::uint32_t>(keys_of(plan.script).size()));
   for (const std::string& name : names_of(faults_in(plan.script))) {
-    if (std::ranges::find(plan.faults, name) == plan.faults.end()) plan.faults.push_back(name);
+    if (!std::ranges::contains(plan.faults, name)) plan.faults.push_back(name);
   }
 }
 

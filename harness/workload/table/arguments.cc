@@ -199,7 +199,7 @@ Datum with_texts(const Datum& datum, const std::function<std::string(const std::
 bool has_text(const Datum& datum, const std::string& part) {
   const auto is_in = [&part](const Datum& item) { return has_text(item, part); };
   if (datum.is_list()) return std::ranges::any_of(datum.items(), is_in);
-  if (!datum.is_object()) return datum.text().find(part) != std::string::npos;
+  if (!datum.is_object()) return datum.text().contains(part);
   return std::ranges::any_of(datum.names_and_values(), is_in);
 }
 

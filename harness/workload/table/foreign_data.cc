@@ -35,8 +35,8 @@ bool may_show_probe_key(const ApiCall& call) {
 bool exceeds_all_probes(const ApiCall& call) {
   const auto is_of_others = [](const Datum& row) {
     const Datum& key = row.is_list() ? row.at(0) : row;
-    return key.text().find("causalcheck") == std::string::npos &&
-           key.text().find("probe-") == std::string::npos && key.number() < kProbeNumber;
+    return !key.text().contains("causalcheck") && !key.text().contains("probe-") &&
+           key.number() < kProbeNumber;
   };
   const ApiVerb verb = call.invocation.verb;
   return verb == ApiVerb::kLength ||
@@ -107,8 +107,7 @@ Result<void> look_into(const Datum& space, const StoreAccess& store, const std::
 // A row that has the prefix in a wrong place is the run's own, and the model will reject it.
 bool is_foreign_row(const Datum& row, const std::string& prefix) {
   const Datum& key = row.is_list() ? row.at(0) : row;
-  return !key.text().starts_with(prefix) && !is_no_value(row) &&
-         row.json().find(prefix) == std::string::npos;
+  return !key.text().starts_with(prefix) && !is_no_value(row) && !row.json().contains(prefix);
 }
 
 Datum own_rows(const Datum& rows, const std::string& prefix) {

@@ -169,8 +169,7 @@ std::string gap_name(const std::string& text) {
   const auto* const row = std::ranges::find(kGapRows, text, &GapRow::text);
   if (row != kGapRows.end()) return std::string(row->id);
   std::string name = text;
-  std::erase_if(
-      name, [](char c) { return std::string_view(R"(,"'\)").find(c) != std::string_view::npos; });
+  std::erase_if(name, [](char c) { return std::string_view(R"(,"'\)").contains(c); });
   std::ranges::replace(name, ' ', '-');
   return name;
 }

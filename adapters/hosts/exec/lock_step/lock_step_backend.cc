@@ -278,7 +278,7 @@ Result<ExecFrame> LockStepBackend::carry(const ExecCall& call, const std::string
 
 Error LockStepBackend::unanswered(const std::string& line, const Caller& caller, Time wait) {
   // A receive may wait for a message that nobody sends.
-  const bool may_wait = line.find(R"("op":"receive")") != std::string::npos;
+  const bool may_wait = line.contains(R"("op":"receive")");
   // So may a call to a node that is down or cut off.
   const bool is_stuck = !may_wait && !faults_.had_long_fault_within(wait) &&
                         program_.gates().empty() && program_.timer() == Time::max();

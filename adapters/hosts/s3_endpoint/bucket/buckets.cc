@@ -219,7 +219,7 @@ Response Buckets::answer(const Request& request, std::int64_t now, bool is_stale
       return xml_response("VersioningConfiguration",
                           element_if_any("Status", bucket.has_versions ? "Enabled" : ""));
     case Operation::kPutBucketVersioning:
-      bucket.has_versions = request.body.find("<Status>Enabled") != std::string::npos;
+      bucket.has_versions = request.body.contains("<Status>Enabled");
       break;
     case Operation::kCreateBucket:
     case Operation::kHeadBucket:
@@ -280,7 +280,7 @@ Response Buckets::copy(Bucket& bucket, const Request& request) {
   const bool replaces = headers.text("x-amz-metadata-directive") == "REPLACE";
   const Fields storage = headers.picked(kStorageHeaders);
   if (source == bucket.find(request.key) && !replaces && storage.empty() &&
-      headers.text("x-amz-copy-source").find("?versionId=") == std::string::npos)
+      !headers.text("x-amz-copy-source").contains("?versionId="))
     return error_response(400, "InvalidRequest");
   const Fields kept = (replaces ? headers : source->headers).picked(kKeptHeaders);
   const Version& made = add(bucket, request.key, source->body,
@@ -307,7 +307,7 @@ Response Buckets::remove(Bucket& bucket, const std::string& key,
 Response Buckets::remove_many(Bucket& bucket, const Request& request) {
   const std::vector<Fields> objects = records_in(request.body, "Object");
   if (objects.empty() || objects.size() > kDeletesMax) return error_response(400, "MalformedXML");
-  const bool is_quiet = request.body.find("<Quiet>true") != std::string::npos;
+  const bool is_quiet = request.body.contains("<Quiet>true");
   std::string results;
   for (const Fields& one : objects) {
     const std::string key = one.text("Key");

@@ -75,7 +75,7 @@ Request::Request(std::string http_method, std::string_view target, Fields http_h
   for (const auto& [name, value] : query_of(target)) {
     if (const std::string header = lower_case(name); !header.starts_with("x-amz-")) {
       query[name] = value;
-    } else if (header.find("checksum") == std::string::npos) {
+    } else if (!header.contains("checksum")) {
       headers.try_emplace(header, value);
     }
   }

@@ -157,9 +157,7 @@ std::optional<std::string> unimplemented_part(const Request& request) {
       return method + " ?" + name;
   }
   if (row == nullptr) return method + (request.key.empty() ? " of a bucket" : " of an object");
-  const auto has = [&](std::string_view tag) {
-    return request.body.find(tag) != std::string::npos;
-  };
+  const auto has = [&](std::string_view tag) { return request.body.contains(tag); };
   if (row->operation == Operation::kCreateBucket && !request.body.empty() &&
       !has("<CreateBucketConfiguration"))
     return "PUT of an object whose URL has no bucket";

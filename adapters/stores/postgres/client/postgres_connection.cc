@@ -67,8 +67,7 @@ bool is_rolled_back(std::string_view state) {
   constexpr std::array<std::string_view, 17> kClasses = {"0A", "21", "22", "23", "25", "26",
                                                          "27", "28", "2B", "3D", "3F", "40",
                                                          "42", "44", "54", "55", "P0"};
-  return state != "40003" &&
-         std::find(kClasses.begin(), kClasses.end(), state.substr(0, 2)) != kClasses.end();
+  return state != "40003" && std::ranges::contains(kClasses, state.substr(0, 2));
 }
 
 // libpq gives the SQLSTATE of a failed connection only in a verbose message: "FATAL:  28P01: ...".

@@ -18,7 +18,7 @@
 namespace causalcheck::cli {
 namespace {
 
-bool names_race(const FuzzArguments& a) { return a.program.find(':') != std::string::npos; }
+bool names_race(const FuzzArguments& a) { return a.program.contains(':'); }
 
 /// Understands which seeds to run and for how long.
 std::optional<Refusal> take_extent(const FuzzArguments& a, CampaignOptions& options) {

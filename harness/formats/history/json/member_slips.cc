@@ -99,10 +99,10 @@ std::size_t slips_max(std::size_t length) { return length < 4 ? 0 : length < 6 ?
 std::optional<bool> is_synonym(const std::string& word, const Known& known) {
   const std::string name = folded(known.name);
   if (word == name) return false;
-  if (std::find(std::begin(kOrdinary), std::end(kOrdinary), word) != std::end(kOrdinary)) {
+  if (std::ranges::contains(kOrdinary, word)) {
     return std::nullopt;
   }
-  if (std::find(known.synonyms.begin(), known.synonyms.end(), word) != known.synonyms.end()) {
+  if (std::ranges::contains(known.synonyms, word)) {
     return true;
   }
   const std::size_t most = slips_max(name.size());

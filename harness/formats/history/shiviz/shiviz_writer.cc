@@ -56,7 +56,7 @@ std::string stamped_text(const StampedLog& log, StampedIndex index,
   const StampedEvent& event = log.events()[index];
   const auto mark = [&](std::string_view kind, NameId name) {
     // A log that was read by its words has them in its text.
-    if (name == kNoName || text.find(kind) != std::string::npos) return;
+    if (name == kNoName || text.contains(kind)) return;
     if (!text.empty()) text += ' ';
     text += kind;
     text += words[name];
