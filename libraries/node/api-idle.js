@@ -6,6 +6,8 @@ const {createHook} = require('node:async_hooks');
 const {isFromRunner, stackOf} = require('./api-errors.js');
 const {VirtualTimer, install, jobs, real, replace, runtime} = require('./api-runtime.js');
 
+/** @typedef {InstanceType<typeof VirtualTimer>} VirtualTimer */
+
 const DELAY_MAX = 2 ** 31 - 1;
 const FRAMES_MAX = 30;
 /** @type {Record<string, string>} by the type of an async resource */

@@ -20,7 +20,7 @@ class OwnModel {
   /** @type {Map<string, number>} */
   #numbers = new Map();
 
-  /** @param {Table} table @param {import('./api-values.js').Encoder} encoder */
+  /** @param {Table} table @param {InstanceType<typeof import('./api-values.js').Encoder>} encoder */
   constructor(table, encoder) {
     this.table = table;
     this.encoder = encoder;

@@ -14,6 +14,8 @@ const {STORM, StormWatch} = require('./api-storm.js');
 const {AdapterError} = require('./api-values.js');
 const {Rejected} = require('./causalcheck.js');
 
+/** @typedef {InstanceType<typeof Event>} Event */
+/** @typedef {InstanceType<typeof NodeState>} NodeState */
 /** @typedef {import('./api-errors.js').Problem} Problem */
 /** @typedef {{mode: string, ms: number, count: number, fault: number, delays?: number[], messages: number}} Rule */
 /** @typedef {{from: number, to: NodeState, rule?: Rule, floor: number, delayed: Event[], connection: number, known: number}} Link */
@@ -49,7 +51,7 @@ class Network {
   clock = 0;
   seed = 0;
   hasSyncs = false;
-  /** @type {EventQueue<Event>} */
+  /** @type {InstanceType<typeof EventQueue<Event>>} */
   queue = new EventQueue();
   /** @type {NodeState} the one whose code is running, or ran last */
   current;

@@ -6,7 +6,7 @@ const {points} = require('./api-points.js');
 const {EPOCH_MS} = require('./api-runtime.js');
 const {AdapterError} = require('./api-values.js');
 
-/** @typedef {import('./api-network.js').Network} Network */
+/** @typedef {InstanceType<typeof import('./api-network.js').Network>} Network */
 /**
  * @typedef {object} Life from a start of a node to its crash
  * @property {boolean} isAlive

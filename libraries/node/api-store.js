@@ -8,6 +8,8 @@ const {Watch} = require('./api-watch.js');
 
 /** @typedef {Record<string, any>} Table */
 /** @typedef {[client: string, method: string, returns: string, args: any[], on?: string | number | null, handle?: number]} Call */
+/** @typedef {InstanceType<typeof KeptResults>} KeptResults */
+/** @typedef {InstanceType<typeof Watch>} Watch */
 /** @typedef {import('./api-errors.js').Problem} Problem */
 /** @typedef {{target: any, isMessage?: boolean, isTransaction?: boolean, canMove?: boolean}} Handle */
 

@@ -24,7 +24,7 @@ class Watch {
 
   /**
    * @param {string} client @param {string} method @param {unknown} target its key or prefix
-   * @param {import('./api-values.js').Encoder} encoder @param {import('./api').Contract} contract
+   * @param {InstanceType<typeof import('./api-values.js').Encoder>} encoder @param {import('./api').Contract} contract
    */
   constructor(client, method, target, encoder, contract) {
     this.client = client;

@@ -16,6 +16,9 @@ const {points} = require('./api-points.js');
 const {replaceFunctions, runtime} = require('./api-runtime.js');
 const {OpenStore, functionOf, isPromise} = require('./api-store.js');
 
+/** @typedef {InstanceType<typeof Network>} Network */
+/** @typedef {InstanceType<typeof OpenStore>} OpenStore */
+/** @typedef {InstanceType<typeof OwnModel>} OwnModel */
 /** @typedef {import('./api-store.js').Table} Table */
 /** @typedef {import('./api').Options} Options */
 /** @typedef {{input: number, output: number, end: () => void}} TestLink */

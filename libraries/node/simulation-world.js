@@ -17,7 +17,7 @@ const DELAY_MAX = 2 ** 31 - 1;  // a timer with a longer one fires at once
 const UPTIME_MS = 1000;  // when a run begins. Some caches take a performance.now() of 0 for "never"
 
 let time = EPOCH_MS;
-/** @type {EventQueue<Timer>} */
+/** @type {InstanceType<typeof EventQueue<Timer>>} */
 let timers = new EventQueue();
 /** @type {Map<string, number>} by client, in milliseconds */
 const skews = new Map();
