@@ -136,4 +136,6 @@ set_property(TARGET causalcheck PROPERTY CAUSALCHECK_RUN_CODE_FIRST ON)
 # The short way to it: build/release/causalcheck.
 add_custom_command(TARGET causalcheck POST_BUILD
   COMMAND ${CMAKE_COMMAND} -E create_symlink $<TARGET_FILE:causalcheck> ${PROJECT_BINARY_DIR}/causalcheck VERBATIM)
+# The Debian package has the C++ runtime there, beside the helper programs.
+set_property(TARGET causalcheck APPEND PROPERTY INSTALL_RPATH $ORIGIN/../libexec/causalcheck)
 causalcheck_install(causalcheck RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})

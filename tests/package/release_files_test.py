@@ -44,6 +44,8 @@ class ReleaseFiles(ReleaseTest):
         usr = self.folder / "root/usr"
         self.assertNotRegex(self.sh("dpkg-deb --field causalcheck-dev_*.deb Depends"), "rocksdb|libpq|curl")
         self.assertIn("librocksdb-dev", self.sh("dpkg-deb --field causalcheck-dev_*.deb Recommends"))
+        for program in "bin/causalcheck", "libexec/causalcheck/causalcheck-s3", "libexec/causalcheck/causalcheck-supervisor":
+            self.assertIn(f"libstdc++.so.6 => {usr}/", self.sh(f"ldd {usr}/{program}"), "Debian's own is too old")
         self.env["PATH"] = f"{usr}/bin:{self.env['PATH']}"
         self.assertIn(": holds", self.sh(install_commands(".deb").split("\n", 1)[1]))
         self.assertIn("--shard I/N", self.sh(f"man -l {usr}/share/man/man1/causalcheck-fuzz.1.gz"))
@@ -67,7 +69,7 @@ class ReleaseFiles(ReleaseTest):
         self.write("package.json", '{"type": "module"}')
         self.sh(f"npm install --offline ./$(npm pack --silent '{SOURCE}/libraries/node')")
         tsc = f"'{SOURCE}/tests/package/tools/node_modules/.bin/tsc' --strict --noEmit --module nodenext store.ts"
-        for value, code in ("null", 0), ("7", 2):
+        for value, code in ("null", 0), ("7", 1):
             self.write("store.ts", f"import {{serve}} from 'causalcheck'; serve({{put() {{}}, get: () => {value}}});")
             self.sh(tsc, code)
 
