@@ -86,7 +86,8 @@ class Setup(ProgramTest):
         self.assertRegex(self.read("calls"), rf"\Amicromamba install .*--prefix {self.folder} .* postgresql\n\Z")
 
     def test_a_build_is_configured_again_in_another_environment(self) -> None:
-        self.stand_in("cmake", 'echo 4.4.0; mkdir -p build/release; touch build/release/build.ninja; echo "$CMAKE_PREFIX_PATH" >prefix')
+        self.stand_in("cmake", """[ "$1" != --version ] || { echo 4.4.0 && exit; }
+            mkdir -p build/release; touch build/release/build.ninja; echo "$CMAKE_PREFIX_PATH" >prefix""")
         self.stand_in("ninja")
         self.make_conda_environment()
         self.sh("scripts/build release && scripts/build release", CONDA_PREFIX="")
