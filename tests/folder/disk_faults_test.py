@@ -54,6 +54,17 @@ class DiskTest(FolderTest):
         return str(result["violations"][0]["counterexample"])
 
 
+class EventLoops(DiskTest):
+    def test_the_ring_of_node_is_no_blind_spot_but_that_of_a_store_is(self) -> None:
+        self.needs(shutil.which("node"), "node")
+        flags = "--faults crash --kind crash-images --seed 1 --runs 1"
+        opened = f"causalcheck fuzz \"exec:$STORE\" {flags} --shrink-time 0 || true"
+        self.assertIn("folders opened", self.sh(opened, STORE=f"node {SOURCE}/tests/folder/expiring_store.js none"))
+        for ring, has_images in ("", True), ("import ctypes; ctypes.CDLL(None).syscall(425, 256, ctypes.create_string_buffer(120))", False):
+            self.write("store.py", ring + LOG)
+            self.assertEqual("folders opened" in self.sh(opened, STORE=f"{sys.executable} store.py"), has_images)
+
+
 class RangeDeletes(DiskTest):
     # The verb that is named on the command line does not sync if it deletes more than 100 keys.
     STORE = """

@@ -43,7 +43,7 @@ struct CallLayout {
 };
 
 constexpr auto kCallLayouts = std::to_array<CallLayout>({
-    {.name = "io_uring_setup", .kind = CallKindOfFile::kAsyncSetup},
+    {.name = "io_uring_setup", .kind = CallKindOfFile::kAsyncSetup, .length = 0},
     {.name = "io_setup", .kind = CallKindOfFile::kAsyncSetup},
     {.name = "open", .kind = CallKindOfFile::kOpen, .path = 0, .flags = 1},
     {.name = "openat",

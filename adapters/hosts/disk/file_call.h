@@ -58,7 +58,7 @@ struct FileCall {
   int flags = 0;                           // or the request of an ioctl
   std::optional<std::uint64_t> offset{};   // of a read, a write or fallocate
   std::uint64_t offset_address = 0;        // of that offset, if the call takes a pointer
-  std::uint64_t length = 0;                // of a read, write or range; the new size of a file
+  std::uint64_t length = 0;                // of a read, write, range or ring; a file's new size
   std::optional<std::uint64_t> buffers{};  // their number, if a write takes a list
   std::optional<int> source{};             // the descriptor that a write copies from
   /// Of the bytes, the list of buffers or the source's offset; of a mapping; of a signal's action;

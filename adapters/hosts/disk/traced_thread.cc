@@ -10,12 +10,14 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <climits>
 #include <csignal>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
 #include <system_error>
+#include <thread>
 #include <utility>
 
 #include "harness/support/files/file_descriptor.h"
@@ -82,6 +84,25 @@ std::size_t TracedThread::read_memory(std::uint64_t address, void* into, std::si
     got = ::pread(memory.get(), into, bytes, static_cast<off_t>(address));
   }
   return static_cast<std::size_t>(std::max<ssize_t>(got, 0));
+}
+
+std::string TracedThread::caller_of_syscall() const {
+  // We may hear of a call before its thread sleeps, and until then its registers are not shown.
+  constexpr int kWaitsMax = 5000;
+  std::string line;
+  for (int waits = 0; waits < kWaitsMax; ++waits) {
+    if (!std::getline(std::ifstream(proc_ + "/syscall"), line) || line != "running") break;
+    std::this_thread::sleep_for(std::chrono::microseconds(200));
+  }
+  // The stack pointer follows the call's number and six arguments. `syscall` has pushed nothing.
+  std::istringstream fields(line);
+  std::array<std::uint64_t, 8> registers{};
+  for (std::uint64_t& one : registers) fields >> std::hex >> one;
+  std::uint64_t caller = 0;
+  if (!fields || read_memory(registers.back(), &caller, sizeof caller) != sizeof caller) return "";
+  const auto areas = memory_areas(proc_ + "/maps", caller, caller + 1);
+  if (!areas || areas->empty()) return "";
+  return std::filesystem::path(areas->front().file.name).filename();
 }
 
 std::string TracedThread::path_of(int file) const { return proc_ + "/fd/" + std::to_string(file); }

@@ -57,6 +57,9 @@ class TracedThread {
 
   [[nodiscard]] std::optional<Process> process() const;
   [[nodiscard]] std::string environment() const;
+  /// The name of the program or library whose code has called the C library's function `syscall`.
+  /// It is known on x86-64 only, and means nothing for a call that was made in another way.
+  [[nodiscard]] std::string caller_of_syscall() const;
   [[nodiscard]] std::optional<OpenFile> open_file(int file) const;
   /// Linux refuses to sync a descriptor that was opened with O_PATH.
   [[nodiscard]] bool can_sync(int file) const;

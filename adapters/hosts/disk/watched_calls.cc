@@ -40,6 +40,15 @@ bool is_sync(FileCall::Kind kind) {
   return kind >= FileCall::Kind::kSync && kind <= FileCall::Kind::kSyncEverything;
 }
 
+/// libuv, which is part of Node.js, asks for an io_uring with each event loop. It puts only calls
+/// of epoll_ctl there, and works as well without it.
+bool is_ring_of_event_loop(const FileCall& call) {
+  constexpr std::uint32_t kEntries = 256;
+  if (static_cast<std::uint32_t>(call.length) != kEntries) return false;
+  const std::string caller = TracedThread(call.thread).caller_of_syscall();
+  return caller == "node" || caller.starts_with("libuv.so");
+}
+
 }  // namespace
 
 WatchedCalls::WatchedCalls(std::string folder, std::string hidden)
@@ -133,6 +142,7 @@ WatchedCalls::Reply WatchedCalls::on_call(const FileCall& call, bool watches_rea
       disk->note_blind_spot("the store makes system calls of another architecture");
       return Reply::run();
     case Kind::kAsyncSetup:
+      if (is_ring_of_event_loop(call)) return Reply::returning(-ENOSYS);
       has_refused_async_io = has_refused_async_io || refuses_async_io;
       if (refuses_async_io) return Reply::returning(-ENOSYS);
       if (disk) disk->note_blind_spot("the store uses io_uring or kernel AIO");
