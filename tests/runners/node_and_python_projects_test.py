@@ -117,19 +117,16 @@ class VitestAndJest(StoreProject):
         super().setUp()
         self.needs((RUNNER_MODULES / "jest").exists(), "Vitest or Jest")
 
-    def test_vitest_keeps_its_mode_and_configuration_or_refuses(self) -> None:
+    def test_vitest_keeps_its_mode_and_configuration(self) -> None:
         self.write("bad.mjs", "export default {define: {BAD: true}};")
         self.write("tests/a.test.mjs", VITEST_HEAD + "test('map', () => table(globalThis.BAD && import.meta.env.MODE === 'x'), options);")
-        self.assertRegex(self.sh("npx vitest run --mode x -c bad.mjs", 1), "(?s) breaks: .*Again: .* --mode=x --config=bad.mjs")
-        self.assertIn("vitestFlags", self.sh("node_modules/.bin/vitest run --mode x -c bad.mjs", 1))
+        self.assertRegex(self.sh("node_modules/.bin/vitest run --mode x -c bad.mjs", 1), "(?s) breaks: .*Again: .* --mode=x --config=bad.mjs")
         self.sh("rm -r causalcheck-out; node_modules/.bin/vitest run --mode x --pool=threads")
 
-    def test_vitest_refuses_flags_of_another_pool(self) -> None:
-        self.write("tests/a.test.mjs", VITEST_HEAD + "test('map', () => table(), options);")
-        for pools, code in (["threads"], 1), (["threads", "forks"], 0):
-            flags = ", ".join(f"{pool}: {{execArgv: ['--conditions=other']}}" for pool in pools)
-            self.write("vitest.config.mjs", f"export default {{test: {{pool: 'threads', poolOptions: {{{flags}}}}}}};")
-            self.assertIn("poolOptions.forks.execArgv" if code else "holds in", self.sh("npx vitest run", code))
+    def test_vitest_keeps_the_flags_of_another_pool(self) -> None:
+        self.write("tests/a.test.mjs", VITEST_HEAD + "test('map', () => table(process.execArgv.includes('--conditions=other')), options);")
+        self.write("vitest.config.mjs", "export default {test: {pool: 'threads', execArgv: ['--conditions=other']}};")
+        self.breaks_again("npx vitest run")
 
     def test_vitest_keeps_excluded_files_out_and_may_demand_assertions(self) -> None:
         self.write("vitest.config.mjs", "export default {test: {expect: {requireAssertions: true}}};")
@@ -153,6 +150,28 @@ class VitestAndJest(StoreProject):
                        CAUSALCHECK_SEED="1", CAUSALCHECK_RUNS="40")
         self.assertRegex(said, r"store.js +\| +100 ")
         self.assertIn("2 passed", said)
+
+
+class Vitest3(StoreProject):
+    modules = str(SOURCE / "tests/runners/vitest3/node_modules")
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.needs(os.path.exists(self.modules), "Vitest 3")
+
+    def test_vitest_keeps_its_mode_and_configuration_or_refuses(self) -> None:
+        self.write("bad.mjs", "export default {define: {BAD: true}};")
+        self.write("tests/a.test.mjs", VITEST_HEAD + "test('map', () => table(globalThis.BAD && import.meta.env.MODE === 'x'), options);")
+        self.assertRegex(self.sh("npx vitest run --mode x -c bad.mjs", 1), "(?s) breaks: .*Again: .* --mode=x --config=bad.mjs")
+        self.assertIn("vitestFlags", self.sh("node_modules/.bin/vitest run --mode x -c bad.mjs", 1))
+        self.sh("rm -r causalcheck-out; node_modules/.bin/vitest run --mode x --pool=threads")
+
+    def test_vitest_refuses_flags_of_another_pool(self) -> None:
+        self.write("tests/a.test.mjs", VITEST_HEAD + "test('map', () => table(), options);")
+        for pools, code in (["threads"], 1), (["threads", "forks"], 0):
+            flags = ", ".join(f"{pool}: {{execArgv: ['--conditions=other']}}" for pool in pools)
+            self.write("vitest.config.mjs", f"export default {{test: {{pool: 'threads', poolOptions: {{{flags}}}}}}};")
+            self.assertIn("poolOptions.forks.execArgv" if code else "holds in", self.sh("npx vitest run", code))
 
 
 class Pytest(StoreProject):
