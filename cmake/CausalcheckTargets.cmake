@@ -15,6 +15,9 @@ endif()
 # g++ sees an uninitialised string inside every optimised Result<std::string>. The sanitizers and clang watch for real ones.
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   list(APPEND CAUSALCHECK_WARNINGS -Wno-maybe-uninitialized)
+else()
+  # clang also reports what the templates of Debian's Boost.Beast use. g++ watches our own code.
+  list(APPEND CAUSALCHECK_WARNINGS -Wno-deprecated-declarations)
 endif()
 
 set(CAUSALCHECK_BUSY_TARGETS "causalcheck_checker;causalcheck_random_histories;causalcheck_reference_checker"
@@ -67,12 +70,19 @@ function(_causalcheck_common target)
   endif()
 endfunction()
 
+# causalcheck_reuse_headers(<target> <other>): takes the other's precompiled headers, unless the build has turned them off.
+function(causalcheck_reuse_headers target other)
+  if(NOT CMAKE_DISABLE_PRECOMPILE_HEADERS)
+    target_precompile_headers(${target} REUSE_FROM ${other})
+  endif()
+endfunction()
+
 # Shares the target common_headers, where there is one. It was compiled with the same options. The checker has
 # the standard library alone.
 function(_causalcheck_share_headers target)
   get_target_property(options ${target} COMPILE_OPTIONS)
   if(TARGET common_headers AND NOT "-O1" IN_LIST options AND NOT target STREQUAL causalcheck_checker)
-    target_precompile_headers(${target} REUSE_FROM common_headers)
+    causalcheck_reuse_headers(${target} common_headers)
   endif()
 endfunction()
 
@@ -256,7 +266,7 @@ function(causalcheck_add_tests)
     CAUSALCHECK_SOURCE_DIR="${PROJECT_SOURCE_DIR}" CAUSALCHECK_PROGRAM="$<TARGET_FILE:causalcheck>")
   _causalcheck_test_options(${ARG_NAME})
   set_property(TARGET ${ARG_NAME} PROPERTY CAUSALCHECK_RUN_CODE_FIRST ON)
-  target_precompile_headers(${ARG_NAME} REUSE_FROM test_headers)
+  causalcheck_reuse_headers(${ARG_NAME} test_headers)
   _causalcheck_group_sources(${ARG_NAME} ${ARG_SOURCES} ${ARG_THREADS})
   if(ARG_PROGRAMS)
     add_dependencies(${ARG_NAME} ${ARG_PROGRAMS})

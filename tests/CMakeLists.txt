@@ -10,7 +10,7 @@ target_precompile_headers(test_headers PRIVATE
 _causalcheck_test_options(test_headers)
 add_library(causalcheck_test_main STATIC main.cc)
 target_link_libraries(causalcheck_test_main PUBLIC GTest::gmock)
-target_precompile_headers(causalcheck_test_main REUSE_FROM test_headers)
+causalcheck_reuse_headers(causalcheck_test_main test_headers)
 _causalcheck_test_options(causalcheck_test_main)
 _causalcheck_name_files(main.cc)
 

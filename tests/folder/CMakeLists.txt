@@ -28,7 +28,7 @@ _causalcheck_test_options(skeleton_main_on_engine)
 add_executable(small_stores small_stores.cc)
 target_link_libraries(small_stores PRIVATE causalcheck::folder causalcheck::gtest)
 _causalcheck_test_options(small_stores)
-target_precompile_headers(small_stores REUSE_FROM test_headers)
+causalcheck_reuse_headers(small_stores test_headers)
 causalcheck_add_python_test(folder/cpp_stores_test.py)
 causalcheck_tests_need(cpp_stores_test TARGETS small_stores)
 set_property(TEST cpp_stores_test PROPERTY ENVIRONMENT "SMALL_STORES=$<TARGET_FILE:small_stores>"

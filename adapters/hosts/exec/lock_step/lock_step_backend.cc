@@ -240,7 +240,8 @@ void LockStepBackend::wait_between_tries(Time time, bool is_first) {
 // The first request of a session is its open.
 LockStepBackend::Caller LockStepBackend::caller_of(std::uint64_t session) {
   Caller next = std::exchange(next_caller_, {});
-  return session == 0 ? next : sessions_of_run_.try_emplace(session, std::move(next)).first->second;
+  if (session == 0) return next;
+  return sessions_of_run_.try_emplace(session, std::move(next)).first->second;
 }
 
 // Returns the program's time.
