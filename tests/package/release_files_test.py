@@ -69,7 +69,7 @@ class ReleaseFiles(ReleaseTest):
         self.write("package.json", '{"type": "module"}')
         self.sh(f"npm install --offline ./$(npm pack --silent '{SOURCE}/libraries/node')")
         tsc = f"'{SOURCE}/tests/package/tools/node_modules/.bin/tsc' --strict --noEmit --module nodenext store.ts"
-        for value, code in ("null", 0), ("7", 1):
+        for value, code in ("null", 0), ("7", 2):
             self.write("store.ts", f"import {{serve}} from 'causalcheck'; serve({{put() {{}}, get: () => {value}}});")
             self.sh(tsc, code)
 
