@@ -47,6 +47,10 @@ function(_causalcheck_common target)
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_UNITY_BUILD)
     # The compiler collects no garbage below 1 GB. Where precompiled headers do not fit, it reads the plain ones.
     target_compile_options(${target} PRIVATE --param=ggc-min-heapsize=1000000 -Wno-error=invalid-pch)
+    if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+      # -O2 implies these. A unit that is optimised less needs them to share the headers that were precompiled with -O2.
+      target_compile_options(${target} PRIVATE -munroll-only-small-loops -mvzeroupper)
+    endif()
   endif()
   if(CAUSALCHECK_PROFILE STREQUAL generate)
     target_link_options(${target} PUBLIC -fprofile-generate)

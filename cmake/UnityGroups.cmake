@@ -31,11 +31,6 @@ set(CAUSALCHECK_COLD_CODE ${CAUSALCHECK_CAMPAIGN_CODE} "(adapters|harness/store|
   "checker/(clocks|explain|holdback|shorthand|views)/"
   "harness/(cli|doctor|faults/proxy|report|search|support/text|sync|testing)/"
   fixtures/sync/ "tests/(manual|page)/")
-set(CAUSALCHECK_COLD_OPTIONS -Og)
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
-  # -O2 implies these, and without them g++ refuses the headers that were precompiled with -O2.
-  list(APPEND CAUSALCHECK_COLD_OPTIONS -munroll-only-small-loops -mvzeroupper)
-endif()
 
 # Sets `group` to the name of a file's unit within its target, and `is_cold` to whether that unit gets -Og.
 function(_causalcheck_unit_of path)
@@ -89,7 +84,7 @@ function(_causalcheck_group_sources target)
       endif()
     endif()
     if(is_cold)
-      set_property(SOURCE ${unit} PROPERTY COMPILE_OPTIONS ${CAUSALCHECK_COLD_OPTIONS})
+      set_property(SOURCE ${unit} PROPERTY COMPILE_OPTIONS -Og)
     elseif(group STREQUAL run_ AND CAUSALCHECK_PROFILE)
       # With a profile g++ sees an overflow in the four bytes of fmt's fill character.
       set_property(SOURCE ${unit} PROPERTY COMPILE_OPTIONS
