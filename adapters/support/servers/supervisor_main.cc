@@ -386,11 +386,11 @@ bool send_socket() {
   message.msg_iovlen = 1;
   message.msg_control = room;
   message.msg_controllen = sizeof room;
-  cmsghdr& header = *CMSG_FIRSTHDR(&message);
-  header.cmsg_len = CMSG_LEN(sizeof made);
-  header.cmsg_level = SOL_SOCKET;
-  header.cmsg_type = SCM_RIGHTS;
-  std::memcpy(CMSG_DATA(&header), &made, sizeof made);
+  cmsghdr* const header = CMSG_FIRSTHDR(&message);
+  header->cmsg_len = CMSG_LEN(sizeof made);
+  header->cmsg_level = SOL_SOCKET;
+  header->cmsg_type = SCM_RIGHTS;
+  std::memcpy(CMSG_DATA(header), &made, sizeof made);
   const bool is_sent = ::sendmsg(kControl, &message, MSG_NOSIGNAL) > 0;
   ::close(made);
   return is_sent;
