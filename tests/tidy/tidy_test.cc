@@ -69,6 +69,7 @@ TEST(Tidy, NothingThatASeedDoesNotFixDecidesARun) {
           // it. It, queue_drain.cc and store_guard.cc wait for the lag of a real store, and
           // store_lock.cc waits for another process between runs. launcher.cc names buckets, and
           // has the real time for clients that ignore its clock. objects_test.cc is a client.
+          // traced_thread.cc waits until Linux shows the registers of a thread that is held.
           Banned{"std::random_device",
                  "harness/run/fresh_name.cc, harness/report/regression/cpp_source.cc, "
                  "adapters/hosts/s3_endpoint/launcher.cc"},
@@ -83,7 +84,8 @@ TEST(Tidy, NothingThatASeedDoesNotFixDecidesARun) {
               "harness/cli/commands/cmd_proxy.cc, harness/report/regression/cpp_source.cc, "
               "harness/report/regression/api_source.cc, harness/store/table/store_clock.cc, "
               "harness/workload/table/queue_drain.cc, harness/workload/table/store_guard.cc, "
-              "harness/support/files/store_lock.cc, fixtures/s3/objects_test.cc"}}) {
+              "harness/support/files/store_lock.cc, fixtures/s3/objects_test.cc, "
+              "adapters/hosts/disk/traced_thread.cc"}}) {
       // Tests and benchmarks may sleep and measure; a run may not.
       const bool product = !line.file.starts_with("tests/") && !line.file.starts_with("bench/");
       EXPECT_FALSE(product && line.has(banned.what) &&
