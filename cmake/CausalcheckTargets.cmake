@@ -58,7 +58,7 @@ function(_causalcheck_common target)
   if(CAUSALCHECK_SANITIZE)
     target_compile_options(${target} PUBLIC
       -fsanitize=${CAUSALCHECK_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)
-    target_link_options(${target} PUBLIC -fsanitize=${CAUSALCHECK_SANITIZE})
+    target_link_options(${target} PUBLIC -fsanitize=${CAUSALCHECK_SANITIZE} ${CAUSALCHECK_RUN_CODE_OPTIONS})
     # A preset with -O0 builds in half the time, but needs this for what tests do thousands of times.
     if(target IN_LIST CAUSALCHECK_BUSY_TARGETS)
       target_compile_options(${target} PRIVATE -O1)
