@@ -62,7 +62,8 @@ class EventLoops(DiskTest):
         self.assertIn("folders opened", self.sh(opened, STORE=f"node {SOURCE}/tests/folder/expiring_store.js none"))
         for ring, has_images in ("", True), ("import ctypes; ctypes.CDLL(None).syscall(425, 256, ctypes.create_string_buffer(120))", False):
             self.write("store.py", ring + LOG)
-            self.assertEqual("folders opened" in self.sh(opened, STORE=f"{sys.executable} store.py"), has_images)
+            said = self.sh(opened, STORE=f"{sys.executable} store.py")
+            self.assertEqual(("folders opened" in said, "crash images: no run" in said), (has_images, not has_images), said)
 
 
 class RangeDeletes(DiskTest):

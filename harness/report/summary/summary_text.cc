@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <chrono>
 
 #include "checker/visible.h"
@@ -64,6 +65,15 @@ void add_untested_sites(const Coverage& coverage, std::vector<Untested>& all) {
   }
 }
 
+void add_untested_images(const CampaignSummary& summary, std::vector<Untested>& all) {
+  const auto kind = summary.kinds.find(std::string(to_string(KindOfRun::kCrashImages)));
+  if (kind == summary.kinds.end() || kind->second.runs == 0) return;
+  if (std::ranges::any_of(summary.faults, &FaultTally::images)) return;
+  all.push_back({"crash-images",
+                 "crash images: no run could be recorded, as happens if a call fails, or if the "
+                 "store uses io_uring or files outside its folder; try --faults power-loss"});
+}
+
 void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& all) {
   constexpr FaultSet kNotMissed =
       kFaultsOfS3 | kOptInFaults | kFaultsOnlyOfNetworks | kFaultsOfEveryRun | kFaultsOfVirtualTime;
@@ -114,6 +124,7 @@ void add_untested_faults(const CampaignSummary& summary, std::vector<Untested>& 
     all.push_back({"unchecked-files",
                    "damage to files that the contract's detects_corruption does not name"});
   }
+  add_untested_images(summary, all);
   add_untested_sites(summary.coverage, all);
   add_untested_failovers(summary, asked, all);
   std::vector<std::string> unreached;
