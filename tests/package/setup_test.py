@@ -95,3 +95,12 @@ class Setup(ProgramTest):
         self.sh("scripts/build release && scripts/build release")
         self.assertEqual(self.read("calls").count("--fresh"), 2)
         self.assertEqual(self.read("prefix"), f"{self.folder}\n")
+
+    def test_a_build_is_configured_again_after_a_package_was_installed(self) -> None:
+        self.stand_in("cmake", "echo 4.4.0")
+        self.stand_in("ninja")
+        self.env["DPKG_ADMINDIR"] = "."
+        self.sh("mkdir -p build/release; touch build/release/{build.ninja,conda-prefix}")
+        for installed, configured in ("2000-01-01", False), ("2100-01-01", True):
+            self.sh(f"touch -d {installed} status; scripts/build release")
+            self.assertEqual("cmake --preset release\n" in self.read("calls"), configured)
