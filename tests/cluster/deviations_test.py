@@ -49,7 +49,7 @@ class DeviationsTest(ClusterTest):
         self.assertIn('{"note":"deviation","text":"/proc/net/tcp is hidden"}', self.read("history.jsonl"))
 
     def test_a_run_ends_with_the_time_of_its_campaign(self) -> None:
-        never_waits = "import signal\ndef scribble(*_):\n    while True: os.pwrite(file, b'x', 0)\nfile = os.memfd_create('')\nsignal.signal(signal.SIGTERM, scribble)"
+        never_waits = "import ctypes, signal\ndef scribble(*_):\n    while True: os.pwrite(file, b'x', 0)\nfile = ctypes.CDLL(None).memfd_create(b'', 0)\nsignal.signal(signal.SIGTERM, scribble)"
         self.assertIn("given up at the end of the campaign's time", self.fuzz("--faults shutdown --runs 1 --time 1s --max-time 1s", 2, before=never_waits))
 
     def test_no_fault_notes_a_deviation(self) -> None:

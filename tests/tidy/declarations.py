@@ -44,6 +44,7 @@ SPELLINGS = (
     (r"\((lambda|unnamed)[^)]*\)", r"(\1)"),
     (r"type-parameter-(\d+)-(\d+)", r"T\1\2"),
     (r"\bless<>", "less<void>"),
+    (r"\bfstring<(.*?)>::t\b", r"basic_format_string<\1>"),
     (r"\bboost::system::result\b", "result"),
 )
 
