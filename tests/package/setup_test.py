@@ -104,3 +104,14 @@ class Setup(ProgramTest):
         for installed, configured in ("2000-01-01", False), ("2100-01-01", True):
             self.sh(f"touch -d {installed} status; scripts/build release")
             self.assertEqual("cmake --preset release\n" in self.read("calls"), configured)
+
+    def test_a_build_is_configured_again_once_a_missing_interpreter_is_there(self) -> None:
+        self.stand_in("cmake", "echo 4.4.0")
+        self.stand_in("ninja")
+        (self.folder / "bin/grep").symlink_to(shutil.which("grep") or "grep")
+        self.sh("""mkdir -p build/release; touch build/release/{build.ninja,conda-prefix}
+            echo NODE_PROGRAM:FILEPATH=NODE_PROGRAM-NOTFOUND >build/release/CMakeCache.txt; scripts/build release""", DPKG_ADMINDIR=".")
+        self.assertNotIn("cmake --preset release\n", self.read("calls"))
+        self.stand_in("node")
+        self.sh("scripts/build release", DPKG_ADMINDIR=".")
+        self.assertIn("cmake --preset release\n", self.read("calls"))
