@@ -1,3 +1,6 @@
+# The macros of Google Benchmark use __COUNTER__, of which clang 22 warns.
+list(APPEND CAUSALCHECK_WARNINGS $<$<CXX_COMPILER_ID:Clang>:-Wno-c2y-extensions>)
+
 causalcheck_add_program(NAME broadcast_bench
   SOURCES broadcast_bench.cc
   DEPS causalcheck::adapters causalcheck::harness benchmark::benchmark_main)
