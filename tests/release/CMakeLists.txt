@@ -20,6 +20,7 @@ if(NOT CAUSALCHECK_SANITIZE)
   causalcheck_add_program(NAME released_named SOURCES named_store.cc nodes_store.cc points_store.cc
                           DEPS causalcheck::store_test GTest::gtest_main)
   target_compile_options(released_named PRIVATE -O0)
+  set_target_properties(released_named PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)  # they were optimised
   causalcheck_add_python_test(release/released_runners_test.py LABELS release)
   causalcheck_tests_need(released_runners_test TARGETS released_named)
   set_property(TEST released_runners_test APPEND PROPERTY ENVIRONMENT NAMED_STORE=$<TARGET_FILE:released_named>)
