@@ -18,6 +18,17 @@ function saved(verbsOf = fromMap) {{
   return {{...verbsOf(map), close: () => fs.writeFileSync('rows', JSON.stringify(Object.fromEntries(map)))}};
 }}
 const unlisted = (map) => ({{put: (k, v) => map.set(k, v), get: (k) => map.get(k), remove: (k) => map.delete(k), clear: () => map.clear()}});
+// A kill leaves the lock behind, and the user's next program cannot open the store.
+function locked(verbsOf) {{
+  fs.mkdirSync('lock');
+  const store = saved(verbsOf);
+  return {{...store, close() {{ store.close(); fs.rmdirSync('lock'); }}}};
+}}
+function inFolder(folder) {{
+  const file = `${{folder}}/rows`, map = new Map(fs.existsSync(file) ? JSON.parse(fs.readFileSync(file)) : []);
+  const save = () => {{ fs.writeFileSync(`${{file}}.new`, JSON.stringify([...map])); fs.renameSync(`${{file}}.new`, file); }};
+  return Object.fromEntries(Object.entries(unlisted(map)).map(([verb, call]) => [verb, (...args) => [call(...args), verb === 'get' || save()][0]]));
+}}
 const direct = () => Object.fromEntries(['put', 'get', 'remove', 'clear'].map((verb) => [verb, (...args) => {{
   const store = saved(unlisted), result = store[verb](...args);
   store.close();
@@ -139,17 +150,32 @@ class Campaigns(OwnershipTest):
     def test_each_choice_is_probed_for_data_that_outlive_its_store(self) -> None:
         rows = ROWS | {"runm" + key: "private-5" for key in "abcdefgh"}
         later = "({draw}) => (draw('a', [0, 1]) + draw('b', [0, 1]) === 2 ? %s : unlisted(new Map()))"
-        for make, options, flags in ((later % "direct()", "{folder: true}", ""),
-                                     (later % "saved(unlisted)", "{folder: true}", "--faults crash"),
-                                     (later % "direct()", "{simulate: true}", ""),
-                                     (later % "saved(unlisted)", "{disposable: true}", ""),
-                                     ("() => saved(unlisted)", "{folder: true}", ""),
-                                     ("() => saved(unlisted)", "{disposable: true}", "")):
+        for make, options in ((later % "direct()", "{folder: true}"),
+                              (later % "saved(unlisted)", "{folder: true}"),
+                              (later % "direct()", "{simulate: true}"),
+                              (later % "saved(unlisted)", "{disposable: true}"),
+                              ("() => saved(unlisted)", "{folder: true}"),
+                              ("() => saved(unlisted)", "{disposable: true}")):
             with self.subTest(make=make, options=options):
                 self.write("rows", json.dumps(mine := {key: value for key, value in rows.items() if len(key) > 1}))
                 self.adapter(make, options)
-                self.sh(f"causalcheck fuzz 'exec:node adapter.js' --seed 1 --jobs 1 --runs 25 {flags} {FIND_ONLY} || [ $? -lt 3 ]")
+                self.sh(f"causalcheck fuzz 'exec:node adapter.js' --seed 1 --jobs 1 --runs 25 {FIND_ONLY} || [ $? -lt 3 ]")
                 self.assertLessEqual(mine.items(), json.loads(self.read("rows")).items())
+
+    def test_a_store_outside_its_folder_is_closed_and_never_killed(self) -> None:
+        later = "({draw, folder}) => (draw('file', [false, true]) ? locked(unlisted) : inFolder(folder))"
+        for make, faults in (("() => locked()", "none"), ("() => locked()", "crash"), ("() => locked()", "io-error"),
+                             ("() => locked(unlisted)", "power-loss"), ("() => locked(unlisted)", "heavy"), (later, "none"), (later, "crash")):
+            with self.subTest(make=make, faults=faults):
+                self.adapter(make, "{folder: true}")
+                said = self.sh(f"causalcheck fuzz 'exec:node adapter.js' --seed 1 --jobs 1 --runs 12 --faults {faults}", 0 if faults == "none" else 4)
+                self.assertEqual("a kill could damage them" in said, faults != "none")
+                self.assertFalse((self.folder / "lock").exists())
+                self.expect_unharmed(said)
+
+    def test_data_in_a_global_variable_are_killed_and_lost(self) -> None:
+        self.adapter("((map) => () => unlisted(map))(new Map())", "{folder: true}")
+        self.fuzz(f"--runs 100 --faults crash {FIND_ONLY}", 1)
 
     def test_a_choice_that_stays_in_its_folder_is_owned(self) -> None:
         self.adapter("({draw, folder}) => { const file = `${folder}/${draw('name', ['a', 'b'])}`; "

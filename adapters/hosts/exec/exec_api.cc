@@ -128,6 +128,7 @@ ExecApi::ExecApi(ExecChannel& channel, Datum offer)
 
 const Datum& ExecApi::api_offer_of_run() const { return guard_ ? guard_->offer_of_run() : offer_; }
 bool ExecApi::is_shared() const { return guard_ && guard_->is_shared(); }
+bool ExecApi::keeps_data_elsewhere() const { return guard_ && guard_->keeps_data_elsewhere(); }
 bool ExecApi::has_left_keys() const { return guard_ && guard_->has_keys() && !is_in_cluster_; }
 
 bool ExecApi::needs_new_process() const {
@@ -164,7 +165,7 @@ void ExecApi::veto_disposable(std::string why) {
 }
 
 bool ExecApi::probe_folder(const RunInfo& run,
-                           const std::function<Result<void>()>& reset_in_new_folder) {
+                           const StoreGuard::OpenInNewFolder& reset_in_new_folder) {
   return guard_ && run.api_options &&
          guard_->probe_folder(run, reset_in_new_folder, [this](std::span<ApiCall> calls) {
            return send_between_runs(calls);

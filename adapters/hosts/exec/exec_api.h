@@ -66,8 +66,10 @@ class ExecApi final : public OffersApi {
   void declare_disposable();
   /// For one that may hold data of others, for this reason.
   void veto_disposable(std::string why);
-  /// As StoreGuard::probe_folder.
-  bool probe_folder(const RunInfo& run, const std::function<Result<void>()>& reset_in_new_folder);
+  /// As the methods of StoreGuard.
+  bool probe_folder(const RunInfo& run,
+                    const std::function<Result<void>(bool in_new_process)>& reset_in_new_folder);
+  [[nodiscard]] bool keeps_data_elsewhere() const;
   /// Makes calls on the open store exactly as given, outside any run.
   [[nodiscard]] Result<std::size_t> send_between_runs(std::span<ApiCall> calls);
   /// Makes this the connection to one more process on the stores of `first`.

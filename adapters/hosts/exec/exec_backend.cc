@@ -142,7 +142,8 @@ ExecBackend::~ExecBackend() {
 }
 
 void ExecBackend::remove_last_keys() noexcept {
-  if (serves_one_client_ || hello_.in_folder || !api_.has_left_keys()) return;
+  if (serves_one_client_ || !api_.has_left_keys()) return;
+  if (hello_.in_folder && (channel_->end() || !api_.keeps_data_elsewhere())) return;
   try {
     of_clients_.clear();
     killed_ = true;  // so that a restart is not announced

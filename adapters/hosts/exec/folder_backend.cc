@@ -23,6 +23,12 @@ namespace {
 constexpr std::chrono::milliseconds kQuietFolder{3};
 constexpr std::chrono::milliseconds kRenameWait{50};
 
+constexpr const char* kKeepsDataElsewhere =
+    "the store keeps data outside its folder: a key outlived both the folder and the process. "
+    "Those data may be yours and a kill could damage them, so crash, power-loss, io-error, "
+    "corruption and upgrade are refused. Open the store in the folder that the test gives it, for "
+    "each choice of draw, or test it without those faults";
+
 std::string old_version_command() {
   const char* const command = std::getenv(kOldVersionVariable);
   return command == nullptr ? "" : command;
@@ -95,21 +101,26 @@ Result<void> FolderBackend::reset(const RunInfo& run) {
 
 // The stores of the probe take turns in one process if they can.
 void FolderBackend::probe_for_data_elsewhere(const RunInfo& run) {
+  const bool kills = next_recording_ || !(faults_ & kFaultsOfFolder).empty();
+  RunInfo probed = run;
+  if (kills && !probed.api_options) probed.api_options.emplace();  // a cascade has the defaults
   bool is_of_probe = false;
-  const bool has_probed = api().probe_folder(run, [&]() -> Result<void> {
+  const bool has_probed = api().probe_folder(probed, [&](bool in_new_process) -> Result<void> {
     watched_folder().observe(nullptr);
     const bool follows_run = !std::exchange(is_of_probe, true);
-    if (!api().needs_new_process() && reuse_process(run)) return {};
+    if (!in_new_process && !api().needs_new_process() && reuse_process(probed)) return {};
     follows_run ? finish_test() : close_sound_store();
     mounts_ = 0;
-    return begin_run(run);
+    return begin_run(probed);
   });
   if (has_probed && api().needs_new_process()) take_down();
   // The removal of the probe's key may be saved only then.
   if (has_probed && !may_reuse_process_) close_sound_store();
+  if (kills && api().keeps_data_elsewhere()) throw AdapterMisuse(kKeepsDataElsewhere);
 }
 
 void FolderBackend::finish_test() {
+  if (api().keeps_data_elsewhere() && !api().needs_new_process()) close_sound_store();
   if (!channel().setup().runner || channel().end() || is_suspect() || api().needs_new_process()) {
     return;
   }

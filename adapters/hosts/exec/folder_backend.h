@@ -29,6 +29,7 @@ class FolderBackend final : public ExecBackend, public FolderDamage, public Take
 
   ~FolderBackend() override {
     watched_folder().observe(nullptr);
+    remove_last_keys();
     finish_test();
   }
 
@@ -53,8 +54,10 @@ class FolderBackend final : public ExecBackend, public FolderDamage, public Take
   [[nodiscard]] Maker maker_with_threads(std::string_view mode) const override;
 
  private:
+  /// Throws AdapterMisuse if `run` would kill a store of the user's.
   void probe_for_data_elsewhere(const RunInfo& run);
-  /// Lets the process of a test run its teardown, unless a fault has damaged its store.
+  /// Closes a store of the user's. Lets the process of a test run its teardown, unless a fault has
+  /// damaged its store.
   void finish_test();
   [[nodiscard]] std::string run_id() const override { return kRunId; }
   FolderBackend(std::unique_ptr<ExecChannel> own_channel, const ExecHello& own_hello,

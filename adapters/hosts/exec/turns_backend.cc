@@ -75,10 +75,11 @@ Result<void> TurnsBackend::reset(const RunInfo& run) {
       forget_run();
       return begin_run(run);
     };
-    api().probe_folder(run, begin_in_new_folder);
+    api().probe_folder(run, [&](bool /*in_new_process*/) { return begin_in_new_folder(); });
     if (Result<void> begun = begin_in_new_folder(); !begun) return begun;
     // The process is killed after the run, and could not remove its keys.
     if (const auto access = StoreAccess::recorded_in(offer_of_last_run(api())); !access.is_owned) {
+      close_sound_store();
       return Error(
           ErrorCode::kRejected,
           "threads take turns only in a store that is new in each run; " + access.remedy());

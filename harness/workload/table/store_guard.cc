@@ -166,33 +166,42 @@ Result<void> StoreGuard::probe(const RunInfo& run, const SendCalls& send) {
 Result<void> StoreGuard::probe_sharing(const RunInfo& run,
                                        const std::function<Result<void>()>& open_another,
                                        const SendCalls& send) {
-  const bool may_write = is_declared_ || !access_.offer.contract.has_number_keys;
-  if (std::exchange(known_->is_sharing_probed, true) || !is_apart() || is_ours_ || !may_write ||
-      known_->has_probe_failed) {
-    return {};
-  }
-  // The runs make the same calls, and report their errors.
-  const auto unless_refused = [](const Error& error) {
-    return error.code == ErrorCode::kRejected ? Result<void>() : Result<void>(error);
-  };
-  const Result<Datum> mark = leave_mark(unique_id_of(run), access_, send);
-  if (mark.has_error()) return unless_refused(mark.error());
-  if (mark->is_null()) return {};
-  if (const Result<void> opened = open_another(); !opened) return opened;
-  const Result<bool> is_shown = take_mark(*mark, access_, send);
-  if (is_shown.has_error()) return unless_refused(is_shown.error());
-  known_->shares_data = *is_shown;
+  if (std::exchange(known_->is_sharing_probed, true) || !is_apart() || is_ours_) return {};
+  const Result<bool> is_carried = carries_mark(run, open_another, send);
+  if (is_carried.has_error()) return is_carried.error();
+  known_->shares_data = *is_carried;
   return {};
 }
 
+// Whether a mark in the open store shows in the next one.
+Result<bool> StoreGuard::carries_mark(const RunInfo& run,
+                                      const std::function<Result<void>()>& open_another,
+                                      const SendCalls& send) {
+  const bool may_write = is_declared_ || !access_.offer.contract.has_number_keys;
+  if (!may_write || known_->has_probe_failed) return false;
+  // The runs make the same calls, and report their errors.
+  const auto unless_refused = [](const Error& error) {
+    return error.code == ErrorCode::kRejected ? Result<bool>(false) : Result<bool>(error);
+  };
+  const Result<Datum> mark = leave_mark(unique_id_of(run), access_, send);
+  if (mark.has_error()) return unless_refused(mark.error());
+  if (mark->is_null()) return false;
+  if (const Result<void> opened = open_another(); !opened) return opened.error();
+  const Result<bool> is_shown = take_mark(*mark, access_, send);
+  return is_shown.has_error() ? unless_refused(is_shown.error()) : is_shown;
+}
+
 // Whatever fails here fails again in the run, which reports it.
-bool StoreGuard::probe_folder(const RunInfo& run,
-                              const std::function<Result<void>()>& open_in_new_folder,
+bool StoreGuard::probe_folder(const RunInfo& run, const OpenInNewFolder& open,
                               const SendCalls& send) {
   Known& known = known_for(run);
-  if (!is_in_folder_ || !is_apart_ || known.is_sharing_probed) return false;
-  if (open_in_new_folder().has_value())
-    static_cast<void>(probe_sharing(run, open_in_new_folder, send));
+  if (!is_in_folder_ || known.is_sharing_probed) return false;
+  // Data in a global variable are shared too, but they end with their process.
+  if (open(false).has_value() && probe_sharing(run, std::bind_front(open, false), send) &&
+      !is_apart()) {
+    const Result<bool> is_carried = carries_mark(run, std::bind_front(open, true), send);
+    keeps_data_elsewhere_ |= is_carried.has_value() && *is_carried;
+  }
   known.is_sharing_probed = true;
   // A saved plan was made in a store that had been looked into, so the run's own store is too.
   if (!known.has_probe_failed) known.probes = 0;

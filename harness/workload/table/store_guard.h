@@ -36,6 +36,8 @@ class StoreGuard {
  public:
   /// Opens a new store for keys with `prefix`, in place of the last one, and returns its offer.
   using Open = std::function<Result<Datum>(const std::string& prefix)>;
+  /// Closes the last store, and calls `open_store` with an empty folder.
+  using OpenInNewFolder = std::function<Result<void>(bool in_new_process)>;
 
   /// `offer` is the adapter's, with default options.
   explicit StoreGuard(const TableOffer& offer);
@@ -48,10 +50,11 @@ class StoreGuard {
   [[nodiscard]] Result<void> open_store(const RunInfo& run, const Open& open,
                                         const SendCalls& send);
   /// Finds out, once for each choice of options, whether a store in a folder keeps data elsewhere.
-  /// `open_in_new_folder` closes the last store, and calls `open_store` with an empty folder. The
-  /// run needs another folder afterwards. Returns whether it has opened any store.
-  bool probe_folder(const RunInfo& run, const std::function<Result<void>()>& open_in_new_folder,
-                    const SendCalls& send);
+  /// The run needs another folder afterwards. Returns whether it has opened any store.
+  bool probe_folder(const RunInfo& run, const OpenInNewFolder& open, const SendCalls& send);
+  /// Whether that probe has seen a key outlive both the folder and the process of a store, with
+  /// any choice. Such a store is the user's, and a kill could damage it.
+  [[nodiscard]] bool keeps_data_elsewhere() const { return keeps_data_elsewhere_; }
   /// Of the open store, as the adapter has sent it; and as the history has it.
   [[nodiscard]] const TableOffer& offer() const { return access_.offer; }
   [[nodiscard]] const Datum& offer_of_run() const { return offer_of_run_; }
@@ -102,6 +105,9 @@ class StoreGuard {
   [[nodiscard]] Result<void> probe_sharing(const RunInfo& run,
                                            const std::function<Result<void>()>& open_another,
                                            const SendCalls& send);
+  [[nodiscard]] Result<bool> carries_mark(const RunInfo& run,
+                                          const std::function<Result<void>()>& open_another,
+                                          const SendCalls& send);
   [[nodiscard]] Known& known_for(const RunInfo& run);
   [[nodiscard]] const std::string& id_of(const RunInfo& run) const;
   [[nodiscard]] Result<void> look(const RunInfo& run, const SendCalls& send);
@@ -121,6 +127,7 @@ class StoreGuard {
   const bool has_nodes_;
   const bool is_apart_;  // a store does not see the keys of another, as far as the adapter knows
   bool is_ours_ = false;
+  bool keeps_data_elsewhere_ = false;
   std::string veto_of_cluster_{};
   bool is_reused_;
   bool is_spent_ = false;           // see needs_new_store
