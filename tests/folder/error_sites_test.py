@@ -44,6 +44,11 @@ class Sites(FolderTest):
     def test_an_error_in_the_first_read_of_a_file(self):
         self.assertRegex(self.found("first-read"), r"of \d.rows failed")
 
+    def test_the_first_error_at_a_site_is_followed_by_reads_before_the_restart(self):
+        for bug, code in ("", 0), ("shows-early", 1):
+            with self.subTest(bug):
+                self.campaign(bug, code, runs=3, flags=f"--claim linearizable {FIND_ONLY}")
+
     def test_an_error_in_close(self):
         self.assertIn("write of index.new", self.found("close-write"))
 

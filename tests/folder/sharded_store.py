@@ -1,4 +1,6 @@
-"""Eight shards, which are read when they are first needed. Each word of the command line makes one step overlook its errors."""
+"""Eight shards, which are read when they are first needed. Each word of the command line makes one step overlook its errors.
+
+With `shows-early`, reads see a put before it is saved."""
 
 import json
 import os
@@ -50,6 +52,8 @@ def make(env):
     def put(key, value):
         name, rows = shard(key)
         del shards[name]
+        if "shows-early" in sys.argv:
+            shards[name] = rows | {key: value}
         save(name, rows | {key: value}, "put")
 
     def maintain():

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <span>
 #include <utility>
 
 #include "harness/workload/plan/shape_draws.h"
@@ -12,12 +11,23 @@ namespace {
 
 // The draws for SiteLedger::Turn::is_plain.
 constexpr std::array kPlainError{0U, 0U, 0U, 1U};
+// Those that follow, if the disk is to heal at once and the store to stay open.
+constexpr std::array kStaysOpen{0U, 2U};
 constexpr std::size_t kDrawsOfAnError = 16;
 
 ScriptEntry restart_in(FilePhase phase) {
   return {.kind = ScriptEntry::Kind::kFault,
           .faults = {{FaultKind::kIoError}},
           .draws = draws_to_aim({phase})};
+}
+
+CallScript reads_of_map(const ImageScript& script) {
+  CallScript reads(script.reads.begin(),
+                   script.reads.end() - static_cast<std::ptrdiff_t>(script.strict_reads()));
+  std::erase_if(reads, [](const ScriptEntry& read) {
+    return !row_of(read.invocation.verb).only_reads_map();
+  });
+  return reads;
 }
 
 }  // namespace
@@ -41,10 +51,7 @@ CallScript ErrorSweep::begin(ImageScript script, std::uint64_t seed, bool loses_
   add_sync();
   add_restart(FilePhase::kRecovery);
   // Many engines open their files at the first read.
-  for (const ScriptEntry& read :
-       std::span(script_.reads).first(script_.reads.size() - script_.strict_reads())) {
-    if (row_of(read.invocation.verb).only_reads_map()) survey_.push_back(read);
-  }
+  survey_.append_range(reads_of_map(script_));
   if (script_.later_write) survey_.push_back(*script_.later_write);
   add_sync();
   add_restart(FilePhase::kOpen);
@@ -117,7 +124,8 @@ CallScript ErrorSweep::with_error(const Occurrence& at, const SiteLedger::Turn& 
   entry.faults = {{FaultKind::kIoError}};
   entry.draws = draws_to_aim(at.aim);
   if (turn.is_plain) entry.draws.insert(entry.draws.end(), kPlainError.begin(), kPlainError.end());
-  while ((!turn.is_plain || turn.tries > 1) && entry.draws.size() < kDrawsOfAnError)
+  const bool is_first_error = turn.is_plain && turn.tries <= 1;
+  while (!is_first_error && entry.draws.size() < kDrawsOfAnError)
     entry.draws.push_back(draws.below(1U << 20U));
   // Later writes can hide a loss, and they can cause one.
   const std::size_t calls_end = 1 + script_.calls.size();
@@ -126,6 +134,14 @@ CallScript ErrorSweep::with_error(const Occurrence& at, const SiteLedger::Turn& 
     while (end < calls_end && script[end].invocation.on.is_number()) ++end;
     script.erase(script.begin() + static_cast<std::ptrdiff_t>(end),
                  script.begin() + static_cast<std::ptrdiff_t>(calls_end));
+  }
+  // Reads before the restart see what the error has done to the store's memory. They would wait
+  // for a transaction that is still open.
+  const auto next = script.begin() + static_cast<std::ptrdiff_t>(at.entry + 1);
+  if (is_first_error && at.aim.phase == FilePhase::kCall && !next->invocation.on.is_number()) {
+    script[at.entry].draws.append_range(kStaysOpen);
+    script.insert_range(script.insert(next, restart_in(FilePhase::kRecovery)),
+                        reads_of_map(script_));
   }
   if (at.aim.phase != FilePhase::kFirstOpen) script.erase(script.begin());  // it saves a process
   if (loses_power_ && draws.one_in(2))
