@@ -39,6 +39,11 @@ class PageCache(SegmentsTest):
         self.assertIn("creation of logs undone", (self.artifact(found) / "report.txt").read_text())
         self.run_seed("", IMAGES, 0, flags, found["violations"][0]["seed"])
 
+    def test_one_seed_of_images_loses_power_after_each_kind_of_kill(self):
+        for seed in 1, 2, 3:  # the third begins with an old store
+            with self.subTest(seed):
+                self.run_seed("unsynced-name", IMAGES, 1, f"{CUTS} --file-system posix --runs 1", seed)
+
 
 class Scale(SegmentsTest):
     def test_the_control_holds(self):

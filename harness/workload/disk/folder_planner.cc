@@ -34,6 +34,7 @@ constexpr std::array<Time, kLifeScaleMax + 1> kBudgetOfScale{
     Time(), std::chrono::seconds(8), std::chrono::minutes(1), std::chrono::minutes(10)};
 constexpr std::size_t kContinuationsMax = 2;
 constexpr std::size_t kLossesAfterKillsMax = 3;
+constexpr std::size_t kLossesOfFirstYoungStoreMax = 8;
 // One in so many seeds takes its images from an old store.
 constexpr std::uint64_t kSeedsPerOldStore = 3;
 constexpr std::size_t kKeysOfAnOldStore = 500;
@@ -202,7 +203,7 @@ bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
   kinds_ = faults_of(options.faults) & kWithImages;
   if (kind == kCrashImages) {
     plain_menu_.pools.keys_max = kKeysOfAPlainImage;
-    if (begin_round(plan)) return true;
+    if (begin_round(plan, has_old_store(options, plan))) return true;
     plan.kind.clear();
     return false;
   }
@@ -278,10 +279,8 @@ bool FolderPlanner::draw_image_script(const Plan& plan, std::uint32_t length, Sh
 }
 
 bool FolderPlanner::draw_old_store(const Plan& plan, ShapeDraws& draws) {
-  if (tour_ || is_plain() || !has_old_store(options_, plan) || !menu_has(*menu_, ApiVerb::kPut) ||
-      !menu_has(*menu_, ApiVerb::kGet)) {
+  if (is_plain() || !menu_has(*menu_, ApiVerb::kPut) || !menu_has(*menu_, ApiVerb::kGet))
     return false;
-  }
   ApiMenu smaller = *menu_;
   smaller.pools.keys_max = std::min(smaller.pools.keys_max, kKeysOfAnOldStore);
   // A life that expects faults makes few calls, with long lists.
@@ -299,11 +298,12 @@ std::uint32_t FolderPlanner::draw_length(ShapeDraws& draws) const {
   return std::clamp(options_.events * draws.one_of<3>({1, 2, 4}) / 5, 2U, 200U);
 }
 
-bool FolderPlanner::begin_round(Plan& plan) {
+bool FolderPlanner::begin_round(Plan& plan, bool may_be_old) {
   ShapeDraws draws(split_mix(plan.seed) + 12);
   const std::uint32_t length = tour_ ? kAgingCallsMax : draw_length(draws);
   FaultSet armed = kinds_;
-  if (!draw_old_store(plan, draws) && !draw_image_script(plan, length, draws)) return false;
+  const bool is_old = may_be_old && draw_old_store(plan, draws);
+  if (!is_old && !draw_image_script(plan, length, draws)) return false;
   if (is_plain()) {
     script_ = lowered(script_);
   } else {
@@ -336,7 +336,7 @@ bool FolderPlanner::begin_tour(Plan& plan) {
   tour_ = next_tour();
   if (!tour_) return false;
   ++tours_begun_;
-  return begin_round(plan);
+  return begin_round(plan, false);
 }
 
 bool FolderPlanner::has_room_for_sweep() const {
@@ -444,7 +444,11 @@ Attempt<bool> FolderPlanner::go_on(Plan& plan, const History& history,
 }
 
 bool FolderPlanner::take_next_run(Plan& plan) {
-  if (continuations_.empty()) return begin_tour(plan);
+  if (continuations_.empty()) {
+    if (owes_young_store_ && script_.aging_calls > 0 && begin_round(plan, false)) return true;
+    owes_young_store_ = false;
+    return begin_tour(plan);
+  }
   use_script(std::move(continuations_.back()), {}, plan);
   continuations_.pop_back();
   stage_ = Stage::kContinues;
@@ -519,7 +523,10 @@ void FolderPlanner::add_power_losses_after_kills(const std::vector<std::size_t>&
   ShapeDraws draws(seed);
   const std::size_t first = draws.below(by_loss.size());
   const bool writes_first = draws.one_in(4) == reads_bind;
-  for (std::size_t i = 0; i < std::min(kLossesAfterKillsMax, 2 * by_loss.size()); ++i) {
+  const std::size_t most = owes_young_store_ && script_.aging_calls == 0
+                               ? kLossesOfFirstYoungStoreMax
+                               : kLossesAfterKillsMax;
+  for (std::size_t i = 0; i < std::min(most, 2 * by_loss.size()); ++i) {
     const auto place = static_cast<std::ptrdiff_t>((first + i) % by_loss.size());
     const ImageCase& kill = cases_[draws.pick(std::next(by_loss.begin(), place)->second)];
     const bool writes = (i < by_loss.size()) == writes_first;

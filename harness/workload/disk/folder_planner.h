@@ -81,10 +81,11 @@ class FolderPlanner {
                                     const std::function<bool()>& is_stopped);
   /// So many images are read even if they take longer than their share of the time.
   void require_images(std::uint64_t count) { images_required_ = count; }
-  /// During `go_on`: whether some of those or the images of a tour are still to be read, or the
-  /// seed has come back for the sites that it owes.
+  /// During `go_on`: whether some of those, or the images of the first young store or of a tour,
+  /// are still to be read, or the seed has come back for the sites that it owes.
   [[nodiscard]] bool owes_work() const {
-    return resumes_sweep_ || lacks_images() || tour_ || next_tour();
+    return resumes_sweep_ || lacks_images() || (owes_young_store_ && !cases_.empty()) || tour_ ||
+           next_tour();
   }
   /// Adds the images that were read and the sites that got errors since the last call.
   void add_news(FaultTallies& tallies, Coverage& coverage);
@@ -116,7 +117,7 @@ class FolderPlanner {
   [[nodiscard]] bool is_plain() const { return menu_ == &plain_menu_; }
   void choose_menu(const PlanOptions& options, Plan& plan);
   void draw_script(FaultSet faults, Plan& plan);
-  [[nodiscard]] bool begin_round(Plan& plan);
+  [[nodiscard]] bool begin_round(Plan& plan, bool may_be_old);
   [[nodiscard]] std::optional<Tour> next_tour() const;
   [[nodiscard]] bool begin_tour(Plan& plan);
   [[nodiscard]] bool draw_image_script(const Plan& plan, std::uint32_t length, ShapeDraws& draws);
@@ -140,6 +141,9 @@ class FolderPlanner {
   ImageScript script_{};
   std::optional<Tour> tour_{};
   std::size_t tours_begun_ = 0;
+  // A short campaign may have only one seed of images. If that has an old store, which has no
+  // images of its first open, a young one follows. The first young store gets more power losses.
+  bool owes_young_store_ = true;
   Time recorded_call_{};  // how long a call of a recorded run takes
   Stage stage_ = Stage::kDone;
   Time began_{};  // of the run
