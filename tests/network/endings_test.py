@@ -36,10 +36,11 @@ class Endings(ProgramTest):
 
     def test_some_runs_of_effects_restart_all_nodes_after_each_kind_of_write(self):
         for level in "causal", "session", "eventual":
-            for bug, code in ("", 0), ("saves-deletes-late", 1):
-                with self.subTest(f"{level} {bug}"):
+            # The control makes the same runs singly, since a campaign of this kind alone leaves other things untested.
+            for bug, seed, runs, code in ("saves-deletes-late", 1, 3, 1), *(("", seed, 1, 0) for seed in (1, 2, 3)):
+                with self.subTest(f"{level} {bug} {seed}"):
                     self.sh(f"causalcheck fuzz 'exec:node {SOURCE}/tests/network/last_writer.js {level} spreads-late {bug}' "
-                            f"--kind effects --seed 1 --runs 3 --faults crash {FIND_ONLY}", code)
+                            f"--kind effects --seed {seed} --runs {runs} --faults crash {FIND_ONLY}", code)
 
     def test_a_fault_outlasts_the_retries(self):
         self.assertRegex(self.fuzz("eventual gives-up", 1, f"--faults partition {FIND_ONLY}"), STAYS_BEHIND)
