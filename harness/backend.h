@@ -129,6 +129,7 @@ struct RunInfo {
   enum class SavedPrefix : std::uint8_t { kLong, kShort, kShortWithoutData };
   SavedPrefix saved_prefix = SavedPrefix::kLong;
   bool zeroes_any_byte = false;  // as Plan::zeroes_any_byte
+  bool has_other_jobs = false;   // as RunnerOptions::has_other_jobs
 };
 
 /// Who opens a session.

@@ -70,8 +70,14 @@ ThreadsLimits threads_limits(const CampaignOptions& options) {
 }
 
 RunnerOptions judged_as(const CampaignOptions& options, std::string instance) {
-  return {options.settings,        options.grounding, std::move(instance), options.times,
-          threads_limits(options), options.limits,    options.stop};
+  return {.settings = options.settings,
+          .grounding = options.grounding,
+          .instance = std::move(instance),
+          .times = options.times,
+          .limits = threads_limits(options),
+          .asked = options.limits,
+          .stop = options.stop,
+          .has_other_jobs = options.jobs > 1};
 }
 
 Attempt<void> validate(const CampaignOptions& options) {

@@ -147,6 +147,8 @@ struct RunnerOptions {
   /// If set, it decides in place of the real time whether a drawn script without faults has run for
   /// so long that it has to end.
   std::function<bool(Time)> has_run_for{};
+  /// Other runners make runs on backends of the same kind at the same time.
+  bool has_other_jobs = false;
 };
 
 /// Makes runs on one backend, one after another, from a plan to a verdict.

@@ -40,6 +40,7 @@ class Runner::Parts {
   Parts(Backend& backend, std::unique_ptr<Backend> owned, RunnerOptions options)
       : owned_(std::move(owned)), user_backend_(backend), options_(std::move(options)) {
     info_.call_timeout = times_.call_deadline;
+    info_.has_other_jobs = options_.has_other_jobs;
     if (on_threads_) suspensions_.emplace();
   }
 

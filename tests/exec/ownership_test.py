@@ -20,6 +20,7 @@ function saved(verbsOf = fromMap) {{
 const unlisted = (map) => ({{put: (k, v) => map.set(k, v), get: (k) => map.get(k), remove: (k) => map.delete(k), clear: () => map.clear()}});
 // A kill leaves the lock behind, and the user's next program cannot open the store.
 function locked(verbsOf) {{
+  if (fs.existsSync('lock')) fs.writeFileSync('twice', '');
   fs.mkdirSync('lock');
   const store = saved(verbsOf);
   return {{...store, close() {{ store.close(); fs.rmdirSync('lock'); }}}};
@@ -172,6 +173,29 @@ class Campaigns(OwnershipTest):
                 self.assertEqual("a kill could damage them" in said, faults != "none")
                 self.assertFalse((self.folder / "lock").exists())
                 self.expect_unharmed(said)
+
+    def test_jobs_never_open_a_store_outside_its_folder_twice(self) -> None:
+        later = "({draw, folder}) => (draw('file', [false, true]) ? locked(unlisted) : inFolder(folder))"
+        for make, flags, refusal in ((later, "--jobs 4 --runs 200 --faults none", "set jobs to 1"),
+                                     (later, "--jobs 4 --runs 200 --faults crash", "outside its folder"),
+                                     ("() => locked(unlisted)", "--time 100s --faults crash", "a kill could damage them")):
+            with self.subTest(make=make, flags=flags):
+                self.adapter(make, "{folder: true}")
+                said = self.sh(f"causalcheck fuzz 'exec:node adapter.js' --seed 1 {flags}", 4)
+                self.assertIn(refusal, said)
+                self.assertEqual([name for name in ("lock", "twice") if (self.folder / name).exists()], [])
+                self.expect_unharmed(said)
+
+    def test_a_probe_that_could_not_open_the_store_is_repeated(self) -> None:
+        self.adapter("""({draw, folder}) => {
+          if (!draw('file', [false, true])) return inFolder(folder);
+          fs.appendFileSync('opens', '.');
+          if (fs.readFileSync('opens').length <= 2) throw new Error('another program has the lock');
+          return locked(unlisted);
+        }""", "{folder: true}")
+        said = self.sh("causalcheck fuzz 'exec:node adapter.js' --seed 1 --jobs 1 --runs 12 --faults crash", 4)
+        self.assertIn("a kill could damage them", said)
+        self.expect_unharmed(said)
 
     def test_data_in_a_global_variable_are_killed_and_lost(self) -> None:
         self.adapter("((map) => () => unlisted(map))(new Map())", "{folder: true}")

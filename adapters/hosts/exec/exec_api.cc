@@ -164,12 +164,13 @@ void ExecApi::veto_disposable(std::string why) {
   if (guard_) guard_->declare_cluster(std::move(why));
 }
 
-bool ExecApi::probe_folder(const RunInfo& run,
-                           const StoreGuard::OpenInNewFolder& reset_in_new_folder) {
-  return guard_ && run.api_options &&
-         guard_->probe_folder(run, reset_in_new_folder, [this](std::span<ApiCall> calls) {
-           return send_between_runs(calls);
-         });
+Result<void> ExecApi::probe_folder(const RunInfo& run,
+                                   const StoreGuard::OpenInNewFolder& reset_in_new_folder,
+                                   const std::function<void()>& close) {
+  if (!guard_ || !run.api_options) return {};
+  return guard_->probe_folder(run, reset_in_new_folder, close, [this](std::span<ApiCall> calls) {
+    return send_between_runs(calls);
+  });
 }
 
 void ExecApi::warn_once(const std::string& text) {

@@ -67,8 +67,10 @@ class ExecApi final : public OffersApi {
   /// For one that may hold data of others, for this reason.
   void veto_disposable(std::string why);
   /// As the methods of StoreGuard.
-  bool probe_folder(const RunInfo& run,
-                    const std::function<Result<void>(bool in_new_process)>& reset_in_new_folder);
+  [[nodiscard]] Result<void> probe_folder(
+      const RunInfo& run,
+      const std::function<Result<void>(bool in_new_process)>& reset_in_new_folder,
+      const std::function<void()>& close);
   [[nodiscard]] bool keeps_data_elsewhere() const;
   /// Makes calls on the open store exactly as given, outside any run.
   [[nodiscard]] Result<std::size_t> send_between_runs(std::span<ApiCall> calls);

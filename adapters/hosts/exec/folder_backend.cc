@@ -29,6 +29,11 @@ constexpr const char* kKeepsDataElsewhere =
     "corruption and upgrade are refused. Open the store in the folder that the test gives it, for "
     "each choice of draw, or test it without those faults";
 
+constexpr const char* kJobsShareData =
+    "the store keeps data outside its folder: a key outlived both the folder and the process. "
+    "Those data may be yours, and parallel jobs would open them twice at once. Open the store in "
+    "the folder that the test gives it, for each choice of draw, or set jobs to 1";
+
 std::string old_version_command() {
   const char* const command = std::getenv(kOldVersionVariable);
   return command == nullptr ? "" : command;
@@ -50,8 +55,10 @@ Result<std::unique_ptr<ExecBackend>> FolderBackend::adopt(std::unique_ptr<ExecCh
     return Error(ErrorCode::kRejected,
                  fmt::format("a program that declares folder cannot also have {}", conflict));
   }
-  const bool is_self_contained =
-      channel->setup().home != nullptr && keep_to_folder(channel->setup().home->path());
+  // A table has closed its store by now, but its library has tried to open two.
+  const bool is_self_contained = TableOffer(hello.api).is_apart.value_or(true) &&
+                                 channel->setup().home != nullptr &&
+                                 keep_to_folder(channel->setup().home->path());
   auto folder = watch_folder_of(*channel);
   if (folder.has_error()) return folder.error();
   if (const std::string& why = (*folder)->why_unwatched(); !why.empty()) {
@@ -86,7 +93,7 @@ void FolderBackend::opened(ExecSession& session, std::uint64_t number, const Cli
 Result<void> FolderBackend::reset(const RunInfo& run) {
   static_cast<void>(take_listed());
   api().remove_keys();
-  probe_for_data_elsewhere(run);
+  const Result<void> probed = probe_for_data_elsewhere(run);
   has_reused_process_ = may_reuse_process_ && reuse_process(run);
   may_reuse_process_ = false;
   if (!has_reused_process_) {
@@ -94,29 +101,40 @@ Result<void> FolderBackend::reset(const RunInfo& run) {
     take_down();
   }
   begin_disk_faults(run);
-  if (has_reused_process_) return {};
-  mounts_ = 0;
-  return begin_run(run);
+  if (!has_reused_process_) {
+    mounts_ = 0;
+    if (Result<void> begun = begin_run(run); !begun) return begun;
+  }
+  if (!probed) close_sound_store();  // the next try probes again
+  return probed;
 }
 
 // The stores of the probe take turns in one process if they can.
-void FolderBackend::probe_for_data_elsewhere(const RunInfo& run) {
+Result<void> FolderBackend::probe_for_data_elsewhere(const RunInfo& run) {
   const bool kills = next_recording_ || !(faults_ & kFaultsOfFolder).empty();
   RunInfo probed = run;
   if (kills && !probed.api_options) probed.api_options.emplace();  // a cascade has the defaults
   bool is_of_probe = false;
-  const bool has_probed = api().probe_folder(probed, [&](bool in_new_process) -> Result<void> {
+  const auto open = [&](bool in_new_process) -> Result<void> {
     watched_folder().observe(nullptr);
     const bool follows_run = !std::exchange(is_of_probe, true);
     if (!in_new_process && !api().needs_new_process() && reuse_process(probed)) return {};
     follows_run ? finish_test() : close_sound_store();
     mounts_ = 0;
     return begin_run(probed);
-  });
-  if (has_probed && api().needs_new_process()) take_down();
-  // The removal of the probe's key may be saved only then.
-  if (has_probed && !may_reuse_process_) close_sound_store();
-  if (kills && api().keeps_data_elsewhere()) throw AdapterMisuse(kKeepsDataElsewhere);
+  };
+  const auto close = [this] {
+    if (api().needs_new_process()) take_down();
+    // The removal of the probe's key may be saved only then.
+    if (!may_reuse_process_ || api().keeps_data_elsewhere()) close_sound_store();
+  };
+  const Result<void> outcome = api().probe_folder(probed, open, close);
+  if (!api().keeps_data_elsewhere()) return outcome;
+  if (kills) throw AdapterMisuse(kKeepsDataElsewhere);
+  // Where the default choice shares data, only the user can have asked for several jobs.
+  if (run.has_other_jobs && offer_of(&api()).is_apart.value_or(true))
+    throw AdapterMisuse(kJobsShareData);
+  return outcome;
 }
 
 void FolderBackend::finish_test() {

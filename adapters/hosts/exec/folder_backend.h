@@ -54,8 +54,9 @@ class FolderBackend final : public ExecBackend, public FolderDamage, public Take
   [[nodiscard]] Maker maker_with_threads(std::string_view mode) const override;
 
  private:
-  /// Throws AdapterMisuse if `run` would kill a store of the user's.
-  void probe_for_data_elsewhere(const RunInfo& run);
+  /// Throws AdapterMisuse if `run` would kill a store of the user's, or if other jobs would open it
+  /// too. Errors: as of StoreGuard::probe_folder.
+  [[nodiscard]] Result<void> probe_for_data_elsewhere(const RunInfo& run);
   /// Closes a store of the user's. Lets the process of a test run its teardown, unless a fault has
   /// damaged its store.
   void finish_test();

@@ -75,8 +75,16 @@ Result<void> TurnsBackend::reset(const RunInfo& run) {
       forget_run();
       return begin_run(run);
     };
-    api().probe_folder(run, [&](bool /*in_new_process*/) { return begin_in_new_folder(); });
-    if (Result<void> begun = begin_in_new_folder(); !begun) return begun;
+    const Result<void> probed = api().probe_folder(
+        run, [&](bool /*in_new_process*/) { return begin_in_new_folder(); },
+        [this] { close_sound_store(); });
+    if (!api().keeps_data_elsewhere()) {  // otherwise another job's probe may have it open
+      if (Result<void> begun = begin_in_new_folder(); !begun) return begun;
+    }
+    if (!probed) {
+      close_sound_store();
+      return probed;
+    }
     // The process is killed after the run, and could not remove its keys.
     if (const auto access = StoreAccess::recorded_in(offer_of_last_run(api())); !access.is_owned) {
       close_sound_store();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <mutex>
 #include <thread>
 
 #include "harness/workload/table/arguments.h"
@@ -15,6 +16,14 @@ namespace {
 // A store that keeps the keys of earlier runs shows them only after the first runs that write.
 constexpr std::uint32_t kProbesOfOwnedStore = 4;
 constexpr const char* kShareData = "the stores that the adapter makes share their data";
+
+// The probes of two jobs could open one file of the user's at once, and erase each other's marks.
+// A probe that hangs is not waited for, so that the watchdog does not end the other jobs.
+std::unique_lock<std::timed_mutex> take_turn_to_probe() {
+  constexpr std::chrono::seconds kPatience{30};
+  static std::timed_mutex turn;
+  return {turn, kPatience};
+}
 
 /// Whether the result of `verb` does not say which keys it covers.
 bool is_keyless(ApiVerb verb) {
@@ -191,22 +200,28 @@ Result<bool> StoreGuard::carries_mark(const RunInfo& run,
   return is_shown.has_error() ? unless_refused(is_shown.error()) : is_shown;
 }
 
-// Whatever fails here fails again in the run, which reports it.
-bool StoreGuard::probe_folder(const RunInfo& run, const OpenInNewFolder& open,
-                              const SendCalls& send) {
+// A call that fails here fails again in the run, which reports it. An open may not, if another
+// program has only held the store's lock for a while.
+Result<void> StoreGuard::probe_folder(const RunInfo& run, const OpenInNewFolder& open,
+                                      const std::function<void()>& close, const SendCalls& send) {
   Known& known = known_for(run);
-  if (!is_in_folder_ || known.is_sharing_probed) return false;
+  if (!is_in_folder_ || known.is_sharing_probed) return {};
+  std::unique_lock<std::timed_mutex> turn;
+  if (!is_apart_ || has_choices(run)) turn = take_turn_to_probe();
+  Result<void> opened;
+  const auto open_another = [&] { return opened = open(false); };
+  const auto open_in_new_process = [&] { return opened = open(true); };
   // Data in a global variable are shared too, but they end with their process.
-  if (open(false).has_value() && probe_sharing(run, std::bind_front(open, false), send) &&
-      !is_apart()) {
-    const Result<bool> is_carried = carries_mark(run, std::bind_front(open, true), send);
+  if (open_another() && probe_sharing(run, open_another, send) && !is_apart()) {
+    const Result<bool> is_carried = carries_mark(run, open_in_new_process, send);
     keeps_data_elsewhere_ |= is_carried.has_value() && *is_carried;
   }
-  known.is_sharing_probed = true;
+  close();
+  known.is_sharing_probed = opened.has_value() || known.has_probe_failed;
   // A saved plan was made in a store that had been looked into, so the run's own store is too.
   if (!known.has_probe_failed) known.probes = 0;
   run_id_.clear();
-  return true;
+  return known.is_sharing_probed ? Result<void>() : opened;
 }
 
 Result<void> StoreGuard::look_after_removal(const RunInfo& run, const SendCalls& send) {

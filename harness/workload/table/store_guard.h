@@ -50,8 +50,11 @@ class StoreGuard {
   [[nodiscard]] Result<void> open_store(const RunInfo& run, const Open& open,
                                         const SendCalls& send);
   /// Finds out, once for each choice of options, whether a store in a folder keeps data elsewhere.
-  /// The run needs another folder afterwards. Returns whether it has opened any store.
-  bool probe_folder(const RunInfo& run, const OpenInNewFolder& open, const SendCalls& send);
+  /// `close` is for its last store. The run needs another folder afterwards.
+  /// Errors: those of `open`. The choice is then still unprobed, and no run may use it.
+  [[nodiscard]] Result<void> probe_folder(const RunInfo& run, const OpenInNewFolder& open,
+                                          const std::function<void()>& close,
+                                          const SendCalls& send);
   /// Whether that probe has seen a key outlive both the folder and the process of a store, with
   /// any choice. Such a store is the user's, and a kill could damage it.
   [[nodiscard]] bool keeps_data_elsewhere() const { return keeps_data_elsewhere_; }
