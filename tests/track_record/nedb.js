@@ -4,6 +4,7 @@
 const {serve} = require('../../libraries/node');
 const fs = require('node:fs');
 const path = require('node:path');
+const util = require('node:util');
 const {called, folder, inTurn} = require('./parts.js');
 
 const durable = new Map();  // by inode
@@ -13,6 +14,8 @@ fs.fsync = (descriptor, done) => {
   setImmediate(done);
 };
 
+// These versions of NeDB call two functions that Node.js has since removed.
+Object.assign(util, {isDate: util.types.isDate, isRegExp: util.types.isRegExp});
 const Datastore = require('nedb');
 const filename = path.join(folder(), 'data');
 let db = new Datastore({filename, autoload: true});
