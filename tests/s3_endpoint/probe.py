@@ -66,7 +66,7 @@ def make(env):
         if "timerfd" in WORDS:
             libc = ctypes.CDLL(None)
             timer = libc.timerfd_create(time.CLOCK_MONOTONIC, 0)
-            libc.timerfd_settime(timer, 0, (ctypes.c_long * 4)(0, 0, 0, 1_000_000), None)
+            libc.timerfd_settime(timer, 0, (ctypes.c_long * 4)(0, 0, 3600 if value == "late" else 0, 1_000_000), None)
             os.read(timer, 8)
             os.close(timer)
         for name in SLEEPS if "sleeps" in WORDS and key == "a" else ():

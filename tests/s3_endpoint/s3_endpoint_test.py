@@ -76,7 +76,8 @@ class Clock(EndpointCase):
         self.assertIn("old data was not tested", said)
 
     def test_a_timer_of_the_kernel_needs_real_time(self):
-        self.assertIn("add --env CAUSALCHECK_S3_TIME=real", self.replay(f"{PROBE} timerfd", [put()], 2))
+        # A short timer can expire before the endpoint sees the client wait, and then the run goes on.
+        self.assertIn("add --env CAUSALCHECK_S3_TIME=real", self.replay(f"{PROBE} timerfd", [put("late")], 2))
         self.replay(f"{PROBE} timerfd", [put(), GET], flags="--env CAUSALCHECK_S3_TIME=real")
 
 
