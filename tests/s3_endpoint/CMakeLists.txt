@@ -4,7 +4,7 @@ causalcheck_add_python_test(s3_endpoint/s3_languages_test.py)
 
 set(objects ${PROJECT_SOURCE_DIR}/fixtures/s3/objects_test.cc)
 _causalcheck_name_files(${objects})
-if(TARGET causalcheck::http AND NOT CAUSALCHECK_SANITIZE)
+if(TARGET causalcheck::http)
   add_executable(s3_objects_test ${objects})
   target_link_libraries(s3_objects_test PRIVATE causalcheck::http causalcheck::store_test GTest::gtest_main)
   _causalcheck_test_options(s3_objects_test)
