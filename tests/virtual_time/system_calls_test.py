@@ -8,8 +8,8 @@ from typing import Any
 
 from tests.program import ProgramTest
 
-# Ends a probe that hangs.
-LIMIT = "timeout -s KILL 30"
+# Ends a probe that hangs. One that polls for ever is stopped 200,000 times first, which takes long on a busy machine.
+LIMIT = "timeout -s KILL 150"
 # The deviation that each of these probes has to note. All others note none.
 JOB_CONTROL = dict.fromkeys(["stop_and_continue", "waits_after_a_stop", "handler_of_sigcont"], "job control")
 SPOIL_RESULTS = JOB_CONTROL | {
