@@ -10,7 +10,8 @@ const {commandOfProcess, escapePattern, folderOfProcess, nodeFlags, packageRoot}
 
 /**
  * The runner's own object for a test or suite. It is the async resource of its function, and the only way to its ancestors.
- * @typedef {{name: string, parent?: TestNode, subtests?: TestNode[], fn?: Function, skip?: () => void, loc?: object}} TestNode
+ * @typedef {{name: string, parent?: TestNode, subtests?: TestNode[], fn?: Function, skip?: () => void, loc?: object,
+ *   hooks?: {after?: {error?: unknown}[]}}} TestNode
  */
 
 const OF_LOADERS = /^(-r|-C|--(import|require|loader|conditions|env-file|experimental-))/;
@@ -61,6 +62,11 @@ function skipOthers(node, body) {
 /** Ends the process after the file's last hook, even if a store has left a handle open. It is bound to the root of the tests. */
 const exitAfterHooks = AsyncResource.bind(() => runner.after(() => void realSetTimeout(() => process.exit(), EXIT_DELAY_MS).unref()));
 
+/** Without --test, the runner prints a failed `after` hook of the file but exits with 0. @param {TestNode | undefined} root */
+function failIfHookFailed(root) {
+  if (root?.hooks?.after?.some(({error}) => error)) process.exitCode ||= 1;
+}
+
 /** @param {string} title @param {string} entry the test file */
 function identify(title, entry) {
   const file = fs.existsSync(entry) ? fs.realpathSync(entry) : entry, root = packageRoot(file, start);
@@ -97,6 +103,7 @@ function test(title, make, options = {}) {
     if (!hasOwnProcess) claimName(identity.name, place);
     if (served === identity.name) {
       withSkip(context);
+      process.once('exit', () => failIfHookFailed(lineOf(node)[0].parent));
       runnerHook?.disable();
       await serveTable((environment) => make(environment, context), options).finally(() => {
         runnerHook?.enable();
