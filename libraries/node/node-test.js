@@ -1,6 +1,6 @@
 // A store's test under node:test. node-test.d.ts has the options.
 'use strict';
-const {AsyncResource, createHook, executionAsyncResource} = require('node:async_hooks');
+const {createHook, executionAsyncResource} = require('node:async_hooks');
 const fs = require('node:fs');
 const path = require('node:path');
 const runner = require('node:test');
@@ -10,8 +10,8 @@ const {commandOfProcess, escapePattern, folderOfProcess, nodeFlags, packageRoot}
 
 /**
  * The runner's own object for a test or suite. It is the async resource of its function, and the only way to its ancestors.
- * @typedef {{name: string, parent?: TestNode, subtests?: TestNode[], fn?: Function, skip?: () => void, loc?: object,
- *   hooks?: {after?: {error?: unknown}[]}}} TestNode
+ * @typedef {{name: string, parent?: TestNode, subtests?: TestNode[], fn?: Function, skip?: () => void, loc?: object, root: RootNode}} TestNode
+ * @typedef {{run: () => Promise<void>, hooks: {after: {error?: unknown}[]}, config: {forceExit: boolean}}} RootNode
  */
 
 const OF_LOADERS = /^(-r|-C|--(import|require|loader|conditions|env-file|experimental-))/;
@@ -59,12 +59,23 @@ function skipOthers(node, body) {
   }
 }
 
-/** Ends the process after the file's last hook, even if a store has left a handle open. It is bound to the root of the tests. */
-const exitAfterHooks = AsyncResource.bind(() => runner.after(() => void realSetTimeout(() => process.exit(), EXIT_DELAY_MS).unref()));
-
-/** Without --test, the runner prints a failed `after` hook of the file but exits with 0. @param {TestNode | undefined} root */
-function failIfHookFailed(root) {
-  if (root?.hooks?.after?.some(({error}) => error)) process.exitCode ||= 1;
+/**
+ * Ends the process after the file's hooks with the runner's verdict, even if a store has left a handle open.
+ * @param {RootNode} root the runner calls its `run` after the last test, and each hook runs only once
+ */
+function exitAfterHooks(root) {
+  const run = root.run.bind(root);
+  // This is the path of --test-force-exit, on which the runner still prints its failures and sets the exit code.
+  const forceExit = () => {
+    root.config.forceExit = true;
+    void run();
+  };
+  root.run = async () => {
+    await run();
+    // Without --test, the runner prints a failed `after` hook of the file but exits with 0.
+    if (root.hooks.after.some(({error}) => error)) process.exitCode ||= 1;
+    realSetTimeout(forceExit, EXIT_DELAY_MS).unref();
+  };
 }
 
 /** @param {string} title @param {string} entry the test file */
@@ -103,12 +114,9 @@ function test(title, make, options = {}) {
     if (!hasOwnProcess) claimName(identity.name, place);
     if (served === identity.name) {
       withSkip(context);
-      process.once('exit', () => failIfHookFailed(lineOf(node)[0].parent));
+      exitAfterHooks(node.root);
       runnerHook?.disable();
-      await serveTable((environment) => make(environment, context), options).finally(() => {
-        runnerHook?.enable();
-        exitAfterHooks();
-      });
+      await serveTable((environment) => make(environment, context), options).finally(() => runnerHook?.enable());
     }
     if (served) return;
     const commands = commandsFor(lineOf(node).find((one) => !isSuite(one))?.name ?? title, entry);

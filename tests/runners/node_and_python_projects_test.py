@@ -98,6 +98,25 @@ class NodeTest(StoreProject):
         notes = self.read("notes")
         self.assertEqual((notes.count("s"), notes.count("<")), (1, notes.count(">")), notes)
 
+    def test_a_failed_hook_fails_the_test_with_or_without_an_open_handle(self) -> None:
+        self.write("tests/a.test.js", NODE_HEAD + """let hasOpened = false;
+            const hook = (name) => () => require('node:assert').ok(!hasOpened || name !== process.env.HOOK, `planted in ${name}`);
+            runner.after(hook('file'));
+            runner.describe('suite', () => {
+              runner.after(hook('suite'));
+              runner.afterEach(hook('each'));
+              test('map', () => {
+                hasOpened = true;
+                if (process.env.HANDLE === 'open') setInterval(() => {}, 1000);
+                return table();
+              }, options);
+            });""")
+        for handle in "open", "none":
+            self.sh("node --test", HANDLE=handle)
+            for hook in "file", "suite", "each":
+                with self.subTest(handle=handle, hook=hook):
+                    self.assertIn(f"planted in {hook}", self.sh("node --test", 1, HANDLE=handle, HOOK=hook))
+
     def test_a_rejection_in_a_simulation_has_its_frames(self) -> None:
         self.needs(RUNNER_MODULES.exists(), "@sinonjs/fake-timers")
         self.write("tests/a.test.js", NODE_HEAD + """const maintain = () => void Promise.reject(new Error('late'));

@@ -51,7 +51,6 @@ def sample() -> list[Cell]:
     first = {"memory": "assertion-is-no-refusal", "folder": "control", "simulation": "control"}
     chosen = [cell for cell in CELLS if cell.row.name == first[cell.mode]]
     chosen += [cell for cell in CELLS if cell.name == "jest simulation hang"]  # Jest's own timers can hide a deadlock
-    chosen += [cell for cell in CELLS if cell.name == "node memory assertion-in-teardown"]  # Node.js exits with 0 after it
     spent: collections.Counter[tuple[str, str]] = collections.Counter()
 
     def total(cell: Cell) -> int:
