@@ -17,6 +17,7 @@ SOURCE = pathlib.Path(__file__).resolve().parent.parent
 FIND_ONLY = "--shrink-time 0 --confirm-time 0"
 # For a test of what shrinking reaches, which must not depend on the speed of the machine.
 UNTIMED = "--shrink-time 10m"
+WITHOUT_SECCOMP = f"python3 {SOURCE}/tests/no_seccomp.py"
 COMMAND_SECONDS = 3600 if os.environ.get("CAUSALCHECK_LONG") else 1500
 
 

@@ -5,24 +5,14 @@ import os
 import pathlib
 
 from tests.folder.folder_tests import FolderTest, store
-from tests.program import FIND_ONLY
+from tests.program import FIND_ONLY, WITHOUT_SECCOMP
 
 POSIX = "--faults power-loss --file-system posix"
 
-# Runs its arguments where the call seccomp fails, as in some sandboxes.
 READER = """
 import os
 from causalcheck.api import serve
 serve(lambda env: {"model": list, "operations": {"count": {"args": [], "run": lambda: len(os.listdir(env.folder)), "model": len}}}, folder=True)
-"""
-WITHOUT_SECCOMP = """
-import ctypes, errno, os, sys
-library = ctypes.CDLL("libseccomp.so.2")
-library.seccomp_init.restype = ctypes.c_void_p
-rules = ctypes.c_void_p(library.seccomp_init(0x7FFF0000))
-assert library.seccomp_rule_add(rules, 0x50000 | errno.EPERM, library.seccomp_syscall_resolve_name(b"seccomp"), 0) == 0
-assert library.seccomp_load(rules) == 0
-os.execvp(sys.argv[1], sys.argv[1:])
 """
 
 
@@ -106,8 +96,7 @@ class PowerLoss(FolderTest):
         self.assertIn("made from a folder", self.sh(f"causalcheck fuzz 'fs?files=simulated' {POSIX}", 3))
 
     def test_without_seccomp_it_says_so_and_still_crashes(self) -> None:
-        self.write("sandbox.py", WITHOUT_SECCOMP)
-        fuzz = f"python3 sandbox.py causalcheck fuzz --seed 1 {FIND_ONLY}"
+        fuzz = f"{WITHOUT_SECCOMP} causalcheck fuzz --seed 1 {FIND_ONLY}"
         self.assertIn("no seccomp listener", self.sh(f"{fuzz} {store('Log')} --faults power-loss", 3))
         self.assertIn("no power loss", self.sh(f"{fuzz} {store('Locking')} --faults crash --runs 2"))
         self.sh(f"{fuzz} {store('Buffering')} --faults crash --runs 100", 1)

@@ -50,6 +50,9 @@ def make(env):
     bucket, stop = "/" + os.environ.get("BUCKET", env.name), queue.Queue()
     if "environment" in WORDS:
         note(**os.environ)
+    if "strays" in WORDS:
+        stray = [sys.executable, os.path.dirname(__file__) + "/stray.py", os.environ["STRAY_PORT"]]
+        note(refused=subprocess.check_output(stray, env={}, text=True).split())
     if "creates" in WORDS:
         send(url, "PUT", f"{bucket}/created", "", if_none_match="*")
 
@@ -85,6 +88,8 @@ def make(env):
     if "renews" in WORDS:
         threading.Thread(target=renew, daemon=True).start()
     table = {"put": put, "get": lambda key: send(url, "GET", f"{bucket}/{key}")}
+    if "caches" in WORDS:
+        send(url, "GET", f"{bucket}/manifest")
     if "memory" in WORDS:
         data = {}
         table = {"put": lambda key, value: (note(wrote=key), data.update({key: value})), "get": data.get}

@@ -1,13 +1,16 @@
 """Nothing of the user's reaches a client of the S3 endpoint, and no client reaches the user's bucket, for which a second endpoint stands."""
 
+import select
+import socket
 import urllib.request
 
+from tests.program import WITHOUT_SECCOMP
 from tests.s3_endpoint.endpoint_case import PROBE, EndpointCase
 
 
 class Guard(EndpointCase):
-    def fuzz(self, words, code, flags="", **env):
-        return self.sh(f"causalcheck fuzz 'exec:{PROBE} {words}' --seed 1 --runs 3 --events 4 --jobs 1 {flags}", code, **env)
+    def fuzz(self, words, code, flags="", sandbox="", **env):
+        return self.sh(f"{sandbox} causalcheck fuzz 'exec:{PROBE} {words}' --seed 1 --runs 3 --events 4 --jobs 1 {flags}", code, **env)
 
     def test_credentials_profiles_and_proxies_are_withheld(self):
         names = "AWS_PROFILE AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY AWS_SESSION_TOKEN AWS_SHARED_CREDENTIALS_FILE AWS_ENDPOINT_URL_S3 http_proxy"
@@ -28,6 +31,23 @@ class Guard(EndpointCase):
             self.assertIn(f"a connection to 127.0.0.1 port {url.rpartition(':')[2]} was refused", said)
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"{url}/users?list-type=2") as listing:
             self.assertIn(b"<KeyCount>0<", listing.read())
+
+    def test_a_child_with_its_own_environment_reaches_nothing_by_tcp_or_udp(self):
+        tcp = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        udp = self.enterContext(socket.socket(type=socket.SOCK_DGRAM))
+        udp.bind(tcp.getsockname())
+        port = str(tcp.getsockname()[1])
+        self.assertIn(f"a connection to 127.0.0.1 port {port} was refused", self.fuzz("strays", 0, STRAY_PORT=port))
+        self.assertEqual({" ".join(one["refused"]) for one in self.facts()}, {"connect connect-udp sendto sendmsg"})
+        self.assertEqual(select.select([tcp, udp], [], [], 0)[0], [])
+        self.assertIn("the clients are not kept from other hosts", self.fuzz("strays", 0, sandbox=WITHOUT_SECCOMP, STRAY_PORT=port))
+        self.assertEqual(select.select([tcp, udp], [], [], 0)[0], [tcp, udp])
+
+    def test_without_the_guard_the_first_read_has_to_reach_the_endpoint(self):
+        self.fuzz("caches memory", 0, "--clients 1")
+        self.write("facts", "")
+        self.assertIn("has sent no request to the S3 endpoint", self.fuzz("caches memory", 4, "--clients 1", WITHOUT_SECCOMP))
+        self.assertEqual(self.facts(), [])
 
     def test_the_flag_needs_a_table(self):
         self.assertIn("--s3: it needs an adapter with a table", self.sh("causalcheck fuzz memory --s3", 3))

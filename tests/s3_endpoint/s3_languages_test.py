@@ -30,6 +30,12 @@ class Languages(EndpointCase):
         self.needs(shutil.which("go"), "go")
         self.assertIn("long pauses and old data", self.expect(shlex.join([built("fixtures/s3/go", tests=True), "-test.v"]), 1))
 
+    def test_go_reaches_no_other_endpoint(self):
+        self.needs(shutil.which("go"), "go")
+        url = self.plain_endpoint()
+        said = self.sh(shlex.quote(built("fixtures/s3/go", tests=True)), 1, OTHER_ENDPOINT=url)
+        self.assertIn(f"a connection to 127.0.0.1 port {url.rpartition(':')[2]} was refused", said)
+
     def test_rust(self):
         self.needs(shutil.which("cargo"), "cargo")
         self.assertNotIn("old data", self.expect(shlex.join([built("fixtures/s3/rust", tests=True), "--nocapture"]), 101))

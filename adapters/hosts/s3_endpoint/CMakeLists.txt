@@ -17,6 +17,7 @@ set(sources
   json.h
   launcher.cc launcher.h
   main.cc
+  network_guard.cc network_guard.h
   stable_names.cc stable_names.h
   system_call.h
   thread_watch.cc thread_watch.h)
@@ -38,7 +39,7 @@ set_target_properties(causalcheck_preload PROPERTIES UNITY_BUILD OFF LIBRARY_OUT
 set(preload ${CMAKE_CURRENT_BINARY_DIR}/libcausalcheck_preload.so)
 
 causalcheck_add_program(NAME causalcheck-s3 SOURCES ${sources}
-  DEPS Boost::headers fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto pugixml::pugixml)
+  DEPS Boost::headers fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto pugixml::pugixml Threads::Threads)
 add_dependencies(causalcheck-s3 causalcheck_preload)
 set_source_files_properties(clock/client_clock.cc PROPERTIES
   SKIP_UNITY_BUILD_INCLUSION ON OBJECT_DEPENDS ${preload} COMPILE_DEFINITIONS CAUSALCHECK_PRELOAD_FILE="${preload}")

@@ -59,19 +59,16 @@ pid_t spawn(std::string command, const std::map<std::string, std::string>& varia
   return id;
 }
 
-std::map<std::string, std::string> with_clock(std::map<std::string, std::string> variables,
-                                              const ClientClock& clock) {
-  clock.add_variables(variables);
-  return variables;
-}
-
 }  // namespace
 
 ClientProcess::ClientProcess(const std::string& command, const std::string& name,
                              bool has_virtual_clock, Time now)
-    : clock_(has_virtual_clock, now, port_.number()),
-      id_(spawn(command, with_clock(client_environment(port_.number(), name), clock_), to_it_,
-                from_it_)),
+    : clock_(now),
+      id_(guard_.start([&] {
+        std::map<std::string, std::string> variables = client_environment(port_.number(), name);
+        if (has_virtual_clock) clock_.add_variables(variables);
+        return spawn(command, variables, to_it_, from_it_);
+      })),
       threads_(id_) {}
 
 ClientProcess::~ClientProcess() {
@@ -101,14 +98,16 @@ void ClientProcess::write_input() {
 bool ClientProcess::transfer(Time limit) {
   if (ends_input_ && input_.empty()) to_it_ = {};
   std::vector<pollfd> all{{from_it_.get(), POLLIN, 0},
-                          {input_.empty() ? -1 : to_it_.get(), POLLOUT, 0}};
+                          {input_.empty() ? -1 : to_it_.get(), POLLOUT, 0},
+                          {guard_.descriptor(), POLLIN, 0}};
   port_.add_descriptors(all);
   const timespec time{limit / std::chrono::seconds(1), (limit % std::chrono::seconds(1)).count()};
   if (const int ready = ::ppoll(all.data(), all.size(), &time, nullptr); ready <= 0)
     return ready < 0;
   if (all[0].revents != 0) read_output();
   if (all[1].revents != 0) write_input();
-  port_.work(std::span(all).subspan(2));
+  if (all[2].revents != 0) guard_.answer();
+  port_.work(std::span(all).subspan(3));
   return true;
 }
 

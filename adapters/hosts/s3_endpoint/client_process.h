@@ -10,6 +10,7 @@
 
 #include "adapters/hosts/s3_endpoint/clock/client_clock.h"
 #include "adapters/hosts/s3_endpoint/http_port.h"
+#include "adapters/hosts/s3_endpoint/network_guard.h"
 #include "adapters/hosts/s3_endpoint/thread_watch.h"
 
 namespace causalcheck::s3 {
@@ -38,6 +39,7 @@ class ClientProcess {
 
   [[nodiscard]] HttpPort& port() { return port_; }
   [[nodiscard]] ClientClock& clock() { return clock_; }
+  [[nodiscard]] NetworkGuard& guard() { return guard_; }
 
   void send(const std::string& line) { input_ += line + '\n'; }
   /// No more lines follow those that were sent.
@@ -60,6 +62,7 @@ class ClientProcess {
   void write_input();
 
   HttpPort port_{};
+  NetworkGuard guard_{port_.number()};
   ClientClock clock_;
   FileDescriptor to_it_{};
   FileDescriptor from_it_{};

@@ -132,6 +132,11 @@ Json Endpoint::make_store(Client& client, bool is_first) {
       if (!is_ok(response)) response = launcher_.ask(*client.process, scratch, reset_);
     }
   }
+  if (!client.process->guard().is_in_force()) {
+    warn(
+        "the clients are not kept from other hosts, since this machine gives no seccomp listener "
+        "or hides their memory");
+  }
   client.has_store = is_ok(response);
   start_ = std::max(start_, launcher_.now() - now_);
   if (response.contains("text"))
@@ -257,8 +262,7 @@ void Endpoint::run(Client& client) {
 
 void Endpoint::collect(Client& client) {
   ClientProcess& process = *client.process;
-  if (const auto address = process.clock().take_refused_address())
-    warn("a connection to " + *address + " was refused, since it is not the S3 endpoint");
+  if (const auto refusal = process.guard().take_refusal()) warn(*refusal);
   if (!process.has_news()) return;
   client.silent_since = now_;
   client.is_hung = false;

@@ -120,26 +120,22 @@ class FirstContact {
            !process_->clock().has_kernel_timer();
   }
 
-  // A store that has opened here may read from its cache. That is enough only if the preloaded
-  // library keeps it from other servers, or if there is no call to try.
+  // A store that has opened here may read from its cache. That is enough only if the guard
+  // keeps it from other servers, or if there is no call to try.
   bool reads_here(const Json& offer, bool has_opened_here) {
     const Json read = harmless_call(offer);
     if (read.is_null()) return has_opened_here;
     const std::uint64_t before = launcher_.requests_served();
     call(read);
     return launcher_.requests_served() > before ||
-           (has_opened_here && !launcher_.is_in_real_time());
+           (has_opened_here && process_->guard().is_in_force());
   }
 
   Greeting refusal(const std::string& why) { return failure({{"outcome", "fail"}, {"text", why}}); }
 
   Greeting failure(Json response) {
-    if (const auto address = process_->clock().take_refused_address();
-        address && response.contains("text")) {
-      response["text"] = "a connection to " + *address +
-                         " was refused, since it is not the S3 endpoint; " +
-                         text_of(response["text"]);
-    }
+    if (const auto refused = process_->guard().take_refusal(); refused && response.contains("text"))
+      response["text"] = *refused + "; " + text_of(response["text"]);
     return {std::move(response)};
   }
 

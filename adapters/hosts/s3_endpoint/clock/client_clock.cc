@@ -47,15 +47,13 @@ void add_word(std::string& list, const std::string& word) {
 
 }  // namespace
 
-ClientClock::ClientClock(bool is_virtual, Time now, std::uint16_t port)
+ClientClock::ClientClock(Time now)
     : file_(file_in_memory("causalcheck-clock-page")), origin_(now - kUptimeAtStart) {
   checked(::ftruncate(file_.get(), sizeof(ClockPage)), "ftruncate");
   void* const memory =
       ::mmap(nullptr, sizeof(ClockPage), PROT_READ | PROT_WRITE, MAP_SHARED, file_.get(), 0);
   checked(memory == MAP_FAILED ? -1 : 0, "mmap");
   page_ = static_cast<ClockPage*>(memory);
-  page_->is_virtual = is_virtual;
-  page_->port = port;
   advance(now, now);
 }
 
@@ -98,11 +96,6 @@ bool ClientClock::fire_timer() {
   // A thread that has ended inside its wait has left the slot behind.
   if (::tgkill(sleeper->process, sleeper->thread, signal_of_timers()) != 0) sleeper->thread = 0;
   return true;
-}
-
-std::optional<std::string> ClientClock::take_refused_address() {
-  if (!page_->has_refused.exchange(false)) return std::nullopt;
-  return std::string(page_->refused.begin(), std::ranges::find(page_->refused, '\0'));
 }
 
 }  // namespace causalcheck::s3

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <chrono>
-#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -18,8 +17,7 @@ using Time = std::chrono::nanoseconds;
 /// its monotonic clock are given as moments, and neither ever goes back.
 class ClientClock {
  public:
-  /// Unless it `is_virtual` the client keeps the real clocks. It may only connect to `port`.
-  ClientClock(bool is_virtual, Time now, std::uint16_t port);
+  explicit ClientClock(Time now);
   ~ClientClock();
   ClientClock(const ClientClock&) = delete;
   ClientClock& operator=(const ClientClock&) = delete;
@@ -37,8 +35,6 @@ class ClientClock {
   bool fire_timer();
 
   [[nodiscard]] bool has_kernel_timer() const { return page_->has_kernel_timer; }
-  /// The last address to which the client was not allowed to connect.
-  [[nodiscard]] std::optional<std::string> take_refused_address();
 
  private:
   [[nodiscard]] ClockPage::Sleeper* earliest() const;

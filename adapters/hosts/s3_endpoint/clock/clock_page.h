@@ -24,13 +24,9 @@ struct ClockPage {
     timespec limit;
   };
 
-  bool is_virtual;  // otherwise only the guard on connections applies
-  std::uint16_t port;
   std::atomic<std::int64_t> monotonic;
   std::atomic<std::int64_t> wall;
   std::atomic<bool> has_kernel_timer;  // it has set a timerfd, which follows the real clock
-  std::atomic<bool> has_refused;       // a connection to `refused`
-  std::array<char, 64> refused;
   std::atomic<std::uint32_t> sleepers_used;
   std::array<Sleeper, 4096> sleepers;
 };

@@ -1,11 +1,10 @@
 // The library that is preloaded into each client. It takes the clocks and timed waits of the C
-// library from the client's ClockPage, and refuses every TCP connection but that to the endpoint.
+// library from the client's ClockPage.
 //
 // Allocators and other libraries call these functions before any constructor has run. So nothing
 // here allocates, or needs the C++ runtime.
 #undef _FORTIFY_SOURCE
 
-#include <arpa/inet.h>
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <linux/futex.h>
@@ -23,7 +22,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdarg>
-#include <cstdio>
 #include <cstdlib>
 
 #include "adapters/hosts/s3_endpoint/clock/clock_page.h"
@@ -67,7 +65,7 @@ ClockPage* page() {
 // The program may clear its environment before it reads a clock.
 [[gnu::constructor]] void map_page() { page(); }
 
-bool is_virtual() { return page() != nullptr && page()->is_virtual; }
+bool is_virtual() { return page() != nullptr; }
 bool is_wall(clockid_t clock) { return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE; }
 bool is_virtual(clockid_t clock) {
   return is_virtual() && (is_wall(clock) || clock == CLOCK_MONOTONIC || clock == CLOCK_BOOTTIME ||
@@ -146,32 +144,6 @@ int wait_for_descriptors(std::int64_t time, const sigset_t* given, Call call) {
   return wait.has_ended(result) ? call(TimedWait(0), given) : result;
 }
 
-/// Notes an address that is not the endpoint's.
-bool refuses(int socket, const sockaddr* address) {
-  if (page() == nullptr || address == nullptr) return false;
-  int type = 0;
-  socklen_t size = sizeof type;
-  if ((address->sa_family != AF_INET && address->sa_family != AF_INET6) ||
-      ::getsockopt(socket, SOL_SOCKET, SO_TYPE, &type, &size) != 0 || type != SOCK_STREAM) {
-    return false;
-  }
-  const auto* const four = reinterpret_cast<const sockaddr_in*>(address);
-  const auto* const six = reinterpret_cast<const sockaddr_in6*>(address);
-  const bool is_four = address->sa_family == AF_INET;
-  const std::uint32_t host = is_four                                 ? four->sin_addr.s_addr
-                             : IN6_IS_ADDR_V4MAPPED(&six->sin6_addr) ? six->sin6_addr.s6_addr32[3]
-                                                                     : 0;
-  const std::uint16_t port = ntohs(is_four ? four->sin_port : six->sin6_port);
-  if (host == htonl(INADDR_LOOPBACK) && port == page()->port) return false;
-  std::array<char, INET6_ADDRSTRLEN> name{};
-  ::inet_ntop(address->sa_family,
-              is_four ? static_cast<const void*>(&four->sin_addr) : &six->sin6_addr, name.data(),
-              name.size());
-  std::snprintf(page()->refused.data(), page()->refused.size(), "%s port %u", name.data(), port);
-  page()->has_refused = true;
-  return true;
-}
-
 }  // namespace
 }  // namespace causalcheck::s3
 
@@ -186,12 +158,6 @@ using causalcheck::s3::wait_for_descriptors;
 
 // NOLINTBEGIN(readability-inconsistent-declaration-parameter-name): glibc's names are reserved.
 extern "C" {
-
-int connect(int socket, const sockaddr* address, socklen_t size) {
-  if (!causalcheck::s3::refuses(socket, address)) return REAL(connect)(socket, address, size);
-  errno = EACCES;
-  return -1;
-}
 
 int clock_gettime(clockid_t clock, timespec* time) noexcept {
   if (!is_virtual(clock)) return REAL(clock_gettime)(clock, time);
