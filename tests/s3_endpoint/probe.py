@@ -1,7 +1,6 @@
 """probe.py WORD...: a map with one object for each key, which does what the words say. It repeats no request."""
 
 import asyncio
-import ctypes
 import http.client
 import json
 import os
@@ -12,6 +11,7 @@ import sys
 import threading
 import time
 
+import timed_calls
 from causalcheck.api import serve
 
 WORDS = sys.argv[1:]
@@ -45,11 +45,18 @@ def note(**facts):
         print(json.dumps(facts), file=file)
 
 
+def lasts(wait):
+    began = time.monotonic()
+    return wait() and time.monotonic() - began
+
+
 def make(env):
     url = os.environ.get("OTHER_ENDPOINT") or env.s3.endpoint
     bucket, stop = "/" + os.environ.get("BUCKET", env.name), queue.Queue()
     if "environment" in WORDS:
         note(**os.environ)
+    if "alarms" in WORDS:
+        timed_calls.TIMERS["alarm"]()
     if "strays" in WORDS:
         stray = [sys.executable, os.path.dirname(__file__) + "/stray.py", os.environ["STRAY_PORT"]]
         note(refused=subprocess.check_output(stray, env={}, text=True).split())
@@ -66,12 +73,16 @@ def make(env):
     def put(key, value):
         if "aborts" in WORDS and value == "v2":
             os.abort()
-        if "timerfd" in WORDS:
-            libc = ctypes.CDLL(None)
-            timer = libc.timerfd_create(time.CLOCK_MONOTONIC, 0)
-            libc.timerfd_settime(timer, 0, (ctypes.c_long * 4)(0, 0, 3600 if value == "late" else 0, 1_000_000), None)
-            os.read(timer, 8)
-            os.close(timer)
+        if key == "a" and "TIMER" in os.environ:
+            timed_calls.TIMERS[os.environ["TIMER"]]()
+        if "waits" in WORDS and key == "a":
+            note(**{name: lasts(wait) for name, wait in timed_calls.WAITS.items()})
+        if "selects" in WORDS and key == "a":
+            note(left=timed_calls.time_left_by_select())
+        if "reads-clocks" in WORDS and key == "a":
+            note(**{name: read() for name, read in timed_calls.CLOCKS.items()})
+        if "has-child" in WORDS and key == "a":
+            subprocess.run(["/bin/sleep", "0.05"], env={}, timeout=5, check=True)
         for name in SLEEPS if "sleeps" in WORDS and key == "a" else ():
             began = time.time()
             SLEEPS[name]()

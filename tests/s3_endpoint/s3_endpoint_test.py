@@ -2,7 +2,9 @@
 
 from tests.program import FIND_ONLY, SOURCE, UNTIMED
 from tests.s3_endpoint.endpoint_case import PROBE, EndpointCase
+from tests.s3_endpoint.timed_calls import CLOCKS, SECONDS, TIMERS, WAITS
 
+REAL_TIME = "--env CAUSALCHECK_S3_TIME=real"
 LAKE = f"python3 {SOURCE}/fixtures/s3/lake.py"
 DAY_MS = 86_400_000
 GET = {"invoke": "get", "args": ["a"], "client": "B"}
@@ -75,10 +77,34 @@ class Clock(EndpointCase):
         self.assertEqual(days, 0)
         self.assertIn("old data was not tested", said)
 
+    def test_every_timed_wait_of_the_c_library_times_out_on_the_virtual_clock(self):
+        self.replay(f"{PROBE} waits", [put()])
+        self.assertEqual({name: round(seconds, 1) for name, seconds in self.facts()[0].items()}, dict.fromkeys(WAITS, SECONDS))
+
+    def test_those_waits_time_out_alike_in_real_time(self):
+        self.replay(f"{PROBE} waits", [put()], flags=f"{REAL_TIME} --call-timeout 10m")
+        self.assertEqual([name for name, seconds in self.facts()[0].items() if not seconds], [])
+
+    def test_select_tells_the_time_that_is_left(self):
+        self.replay(f"{PROBE} selects", [put()])
+        self.assertEqual(round(self.facts()[0]["left"], 1), 1 - SECONDS)
+
+    def test_days_pass_on_every_clock_of_the_c_library(self):
+        self.replay(f"{PROBE} reads-clocks", [put(), WEEK, put("v2")])
+        before, after = self.facts()[:2]
+        self.assertEqual({name: round((after[name] - before[name]) / 86_400) for name in CLOCKS}, dict.fromkeys(CLOCKS, 8))
+
+    def test_a_timeout_does_not_outrun_a_child_that_runs_in_real_time(self):
+        self.assertIn('returns "v1"', self.replay(f"{PROBE} has-child", [put(), GET]))
+
     def test_a_timer_of_the_kernel_needs_real_time(self):
-        # A short timer can expire before the endpoint sees the client wait, and then the run goes on.
-        self.assertIn("add --env CAUSALCHECK_S3_TIME=real", self.replay(f"{PROBE} timerfd", [put("late")], 2))
-        self.replay(f"{PROBE} timerfd", [put(), GET], flags="--env CAUSALCHECK_S3_TIME=real")
+        for name in TIMERS:
+            self.env["TIMER"] = name
+            self.assertRegex(self.replay(PROBE, [put()], 2), f"{name}.* add {REAL_TIME}")
+            self.replay(PROBE, [put(), GET], flags=REAL_TIME)
+
+    def test_a_program_that_sets_one_at_its_start_gets_real_time(self):
+        self.assertIn("long pauses and old data", self.sh(f"causalcheck fuzz 'exec:{PROBE} alarms' --seed 1 --runs 3 --events 4 --jobs 1"))
 
 
 class PlantedBugs(EndpointCase):

@@ -21,7 +21,9 @@ set(sources
   stable_names.cc stable_names.h
   system_call.h
   thread_watch.cc thread_watch.h)
-_causalcheck_name_files(${sources} clock/preload.cc)
+set(preload_sources kernel_timers.cc polls.cc readings.cc socket_timeouts.cc system_calls.cc virtual_clock.cc virtual_clock.h waits.cc)
+list(TRANSFORM preload_sources PREPEND clock/preload/)
+_causalcheck_name_files(${sources} ${preload_sources})
 find_package(OpenSSL QUIET)
 find_package(pugixml QUIET)
 if(NOT TARGET OpenSSL::Crypto OR NOT TARGET pugixml::pugixml)
@@ -30,9 +32,9 @@ if(NOT TARGET OpenSSL::Crypto OR NOT TARGET pugixml::pugixml)
 endif()
 
 # It is loaded into the user's programs, so it has no sanitizer and needs only the C library.
-add_library(causalcheck_preload MODULE clock/preload.cc)
+add_library(causalcheck_preload MODULE ${preload_sources})
 target_include_directories(causalcheck_preload PRIVATE ${PROJECT_SOURCE_DIR})
-target_compile_options(causalcheck_preload PRIVATE ${CAUSALCHECK_WARNINGS} -fno-exceptions -fno-sanitize=all -fvisibility-inlines-hidden)
+target_compile_options(causalcheck_preload PRIVATE ${CAUSALCHECK_WARNINGS} -U_FORTIFY_SOURCE -fno-exceptions -fno-sanitize=all -fvisibility-inlines-hidden)
 target_link_options(causalcheck_preload PRIVATE -fno-sanitize=all LINKER:--as-needed)
 target_link_libraries(causalcheck_preload PRIVATE ${CMAKE_DL_LIBS})
 set_target_properties(causalcheck_preload PROPERTIES UNITY_BUILD OFF LIBRARY_OUTPUT_DIRECTORY $<1:${CMAKE_CURRENT_BINARY_DIR}>)

@@ -1,12 +1,14 @@
 #include "adapters/hosts/s3_endpoint/client_process.h"
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <spawn.h>
 #include <sys/wait.h>
 
 #include <algorithm>
 #include <array>
 #include <csignal>
+#include <ranges>
 
 #include "adapters/hosts/s3_endpoint/client_environment.h"
 #include "adapters/hosts/s3_endpoint/system_call.h"
@@ -114,6 +116,12 @@ bool ClientProcess::transfer(Time limit) {
 void ClientProcess::settle(Time limit) {
   const SteadyClock::time_point began = SteadyClock::now();
   for (Time look = kFirstLook;;) {
+    if (const std::string_view timer = clock_.kernel_timer(); !timer.empty() && !ends_input_) {
+      throw LostControl(
+          fmt::format("a client uses {}, which the virtual clock does not govern; add --env "
+                      "CAUSALCHECK_S3_TIME=real",
+                      timer));
+    }
     if (transfer(look)) {
       look = kFirstLook;
       continue;
@@ -139,13 +147,34 @@ void ClientProcess::settle(Time limit) {
   }
 }
 
-std::optional<Time> ClientProcess::await_news(Time limit) {
+std::optional<Time> ClientProcess::await_news(Time time, Time limit) {
   const SteadyClock::time_point began = SteadyClock::now();
   while (!has_news()) {
-    if (SteadyClock::now() - began > limit) return std::nullopt;
+    if (SteadyClock::now() - began > time) return std::nullopt;
     if (transfer(kLongestLook) || !from_it_.is_open()) settle(limit);
   }
   return SteadyClock::now() - began;
+}
+
+// A program that only starts the client need not follow the clock.
+bool ClientProcess::has_child_in_real_time() const {
+  const std::vector<pid_t>& all = threads_.processes();
+  return all.size() > 1 &&
+         std::ranges::any_of(all | std::views::drop_while(ClientClock::is_ignored_by),
+                             ClientClock::is_ignored_by);
+}
+
+std::optional<Time> ClientProcess::await_children(Time horizon, Time limit) {
+  while (true) {
+    const Time from = std::max(awaited_until_, clock_.monotonic());
+    const Time timer = clock_.next_timer().value_or(horizon);
+    if (timer <= from || timer >= horizon || !has_child_in_real_time()) return std::nullopt;
+    const Time time = std::clamp(timer - from, kShortestTimer, limit);
+    if (const std::optional<Time> waited = await_news(time, limit)) return waited;
+    awaited_until_ = timer;
+    settle(limit);
+    if (has_news()) return time;
+  }
 }
 
 }  // namespace causalcheck::s3

@@ -15,6 +15,9 @@
 
 namespace causalcheck::s3 {
 
+/// Some threads poll with sleeps of microseconds, so the clock goes on by this much for a timer.
+inline constexpr Time kShortestTimer = std::chrono::milliseconds(2);
+
 /// A client's process has ended by itself, with this status of waitpid(2).
 struct ClientEnded {
   int status = 0;
@@ -50,12 +53,17 @@ class ClientProcess {
 
   // These throw ClientEnded.
   /// Lets it run until all its threads sleep and none of its timers is due. Throws LostControl if
-  /// that takes longer than `limit` in real time.
+  /// that takes longer than `limit` in real time, or if it has set a timer of the kernel.
   void settle(Time limit);
   /// Waits in real time until it has news. Returns how long that has taken, or none after `limit`.
-  std::optional<Time> await_news(Time limit);
+  std::optional<Time> await_news(Time limit) { return await_news(limit, limit); }
+  /// Call this before its clock skips to a timer that is due before `horizon`. A child process that
+  /// runs in real time gets that time first, up to `limit`. Returns the same as `await_news`.
+  std::optional<Time> await_children(Time horizon, Time limit);
 
  private:
+  std::optional<Time> await_news(Time time, Time limit);
+  [[nodiscard]] bool has_child_in_real_time() const;
   /// Moves what bytes it can, and waits at most `limit` for any. False if there were none.
   bool transfer(Time limit);
   void read_output();
@@ -68,6 +76,7 @@ class ClientProcess {
   FileDescriptor from_it_{};
   pid_t id_;  // 0 once it has ended
   ThreadWatch threads_;
+  Time awaited_until_{};  // by `await_children`, on its monotonic clock
   std::string input_{};
   bool ends_input_ = false;
   std::string output_{};

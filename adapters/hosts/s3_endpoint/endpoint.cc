@@ -317,17 +317,14 @@ bool Endpoint::is_stalled(const Client& client) const {
 void Endpoint::wait_in_real_time(Client& client) {
   if (!is_stalled(client) || client.is_hung || now_ < client.hidden_until) return;
   ClientProcess& process = *client.process;
-  if (process.clock().has_kernel_timer()) {
-    throw LostControl(
-        "a client uses a timerfd, which the virtual clock does not govern; "
-        "add --env CAUSALCHECK_S3_TIME=real");
+  const Time limit = is_debugged_ ? launcher_.patience() : call_timeout_;
+  const Time horizon = start_ + client.silent_since +
+                       (client.has_met_fault ? std::chrono::minutes(1) : call_timeout_ * 9 / 10);
+  std::optional<Time> waited = process.await_children(horizon, limit);
+  if (!waited && process.clock().next_timer().value_or(horizon) >= horizon) {
+    waited = process.await_news(limit);
+    client.is_hung = !waited;
   }
-  const Time silence =
-      process.clock().next_timer().value_or(Time::max()) - start_ - client.silent_since;
-  if (silence < (client.has_met_fault ? std::chrono::minutes(1) : call_timeout_ * 9 / 10)) return;
-  const std::optional<Time> waited =
-      process.await_news(is_debugged_ ? launcher_.patience() : call_timeout_);
-  client.is_hung = !waited;
   if (waited) client.hidden_until = now_ + (is_debugged_ ? kShortestTimer : *waited);
 }
 

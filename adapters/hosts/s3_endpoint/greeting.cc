@@ -97,7 +97,7 @@ class FirstContact {
       return Greeting{declaration(std::move(hello), launcher_.is_in_real_time()),
                       std::move(process_), connects};
     } catch (const LostControl& lost) {
-      if (process_->clock().has_kernel_timer()) return std::nullopt;
+      if (!process_->clock().kernel_timer().empty()) return std::nullopt;
       return refusal(lost.what());
     }
   }
@@ -115,9 +115,7 @@ class FirstContact {
   bool follows_clock() {
     const Time before = process_->clock().monotonic();
     call({"A", "wait", "-", Json::array({kProbingSleepMs, true})});
-    return process_->clock().monotonic() - before >=
-               std::chrono::milliseconds(kProbingSleepMs - 1) &&
-           !process_->clock().has_kernel_timer();
+    return process_->clock().monotonic() - before >= std::chrono::milliseconds(kProbingSleepMs - 1);
   }
 
   // A store that has opened here may read from its cache. That is enough only if the guard

@@ -71,11 +71,10 @@ void Launcher::serve_until(ClientProcess& client, Buckets& buckets,
   const Time limit = wall_ + kVirtualPatience;
   for (int round = 0; round < kRoundsMax; ++round) {
     run(client, wall_);
-    if (!client.has_news()) {
-      const std::optional<Time> timer = client.clock().next_timer();
-      if (timer && *timer < limit && !client.clock().has_kernel_timer()) {
-        advance_to(std::max(*timer, wall_ + kShortestTimer));
-      } else if (client.clock().has_kernel_timer() || !client.await_news(patience_)) {
+    if (!client.has_news() && !client.await_children(limit, patience_)) {
+      if (const Time timer = client.clock().next_timer().value_or(limit); timer < limit) {
+        advance_to(std::max(timer, wall_ + kShortestTimer));
+      } else if (!client.await_news(patience_)) {
         break;
       }
     }

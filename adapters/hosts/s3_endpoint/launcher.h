@@ -12,9 +12,6 @@
 
 namespace causalcheck::s3 {
 
-/// Some threads poll with sleeps of microseconds, so the clock goes on by this much for a timer.
-inline constexpr Time kShortestTimer = std::chrono::milliseconds(2);
-
 /// Starts the clients of a campaign, keeps their common wall clock, and does with a client what is
 /// no part of a run: there its requests pass no gates, and its timers fire at once.
 class Launcher {

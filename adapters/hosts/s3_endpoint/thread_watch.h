@@ -19,6 +19,8 @@ class ThreadWatch {
 
   /// Looks for descendants, which is slow. Returns whether they have changed.
   bool find_processes();
+  /// Parents come before their children.
+  [[nodiscard]] const std::vector<pid_t>& processes() const { return processes_; }
   /// Whether all their threads sleep, and none has run while they were looked at.
   [[nodiscard]] bool all_sleep();
 

@@ -8,6 +8,7 @@
 #include <span>
 
 #include "adapters/hosts/s3_endpoint/system_call.h"
+#include "adapters/support/servers/process_tree.h"
 
 // The program carries the library, so that no installation can separate the two.
 asm(".pushsection .rodata\n"
@@ -22,6 +23,7 @@ namespace causalcheck::s3 {
 namespace {
 
 constexpr Time kUptimeAtStart = std::chrono::seconds(1000);
+constexpr const char* kPageName = "causalcheck-clock-page";
 
 std::string path_of(const FileDescriptor& file) {
   return fmt::format("/proc/{}/fd/{}", ::getpid(), file.get());
@@ -48,7 +50,7 @@ void add_word(std::string& list, const std::string& word) {
 }  // namespace
 
 ClientClock::ClientClock(Time now)
-    : file_(file_in_memory("causalcheck-clock-page")), origin_(now - kUptimeAtStart) {
+    : file_(file_in_memory(kPageName)), origin_(now - kUptimeAtStart) {
   checked(::ftruncate(file_.get(), sizeof(ClockPage)), "ftruncate");
   void* const memory =
       ::mmap(nullptr, sizeof(ClockPage), PROT_READ | PROT_WRITE, MAP_SHARED, file_.get(), 0);
@@ -96,6 +98,26 @@ bool ClientClock::fire_timer() {
   // A thread that has ended inside its wait has left the slot behind.
   if (::tgkill(sleeper->process, sleeper->thread, signal_of_timers()) != 0) sleeper->thread = 0;
   return true;
+}
+
+std::string_view ClientClock::kernel_timer() const {
+  switch (page_->kernel_timer.load()) {
+    case KernelTimer::kTimerfd:
+      return "a timerfd";
+    case KernelTimer::kPosixTimer:
+      return "timer_create";
+    case KernelTimer::kAlarm:
+      return "alarm or setitimer";
+    case KernelTimer::kNone:
+      break;
+  }
+  return {};
+}
+
+// One that has ended has no memory.
+bool ClientClock::is_ignored_by(pid_t process) {
+  const std::string memory = process_tree::content_of(fmt::format("/proc/{}/maps", process));
+  return !memory.empty() && !memory.contains(kPageName);
 }
 
 }  // namespace causalcheck::s3

@@ -1,9 +1,12 @@
 #pragma once
 
+#include <sys/types.h>
+
 #include <chrono>
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "adapters/hosts/s3_endpoint/clock/clock_page.h"
 #include "harness/support/files/file_descriptor.h"
@@ -34,7 +37,10 @@ class ClientClock {
   /// Ends the earliest wait if it is due. All threads of the client sleep.
   bool fire_timer();
 
-  [[nodiscard]] bool has_kernel_timer() const { return page_->has_kernel_timer; }
+  /// The name of a timer that it has set and that follows the real clock. Empty if there is none.
+  [[nodiscard]] std::string_view kernel_timer() const;
+  /// Whether `process` runs in real time, since it is static or has lost the variables.
+  [[nodiscard]] static bool is_ignored_by(pid_t process);
 
  private:
   [[nodiscard]] ClockPage::Sleeper* earliest() const;

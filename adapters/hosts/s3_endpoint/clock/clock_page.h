@@ -13,6 +13,9 @@ inline constexpr const char* kClockPageVariable = "CAUSALCHECK_S3_CLOCK";
 /// Ends a thread's timed wait. Programs take real-time signals from the lower end.
 inline int signal_of_timers() { return SIGRTMAX - 2; }
 
+/// What follows the real clock in any case.
+enum class KernelTimer : std::uint8_t { kNone, kTimerfd, kPosixTimer, kAlarm };
+
 /// The memory that the endpoint shares with the processes of one client. Times are nanoseconds.
 struct ClockPage {
   /// A thread in a timed wait, which it makes without a time limit. To end it, the endpoint zeroes
@@ -26,7 +29,8 @@ struct ClockPage {
 
   std::atomic<std::int64_t> monotonic;
   std::atomic<std::int64_t> wall;
-  std::atomic<bool> has_kernel_timer;  // it has set a timerfd, which follows the real clock
+  std::atomic<KernelTimer> kernel_timer;  // the last that it has set
+  std::atomic<bool> has_socket_timeouts;
   std::atomic<std::uint32_t> sleepers_used;
   std::array<Sleeper, 4096> sleepers;
 };
