@@ -104,6 +104,13 @@ def make(env):
     if "memory" in WORDS:
         data = {}
         table = {"put": lambda key, value: (note(wrote=key), data.update({key: value})), "get": data.get}
+    if "operations" in WORDS:
+        write, read = table["put"], table["get"]
+        table = {"model": dict, "operations": {
+            "store": {"args": ["value"], "run": lambda value: write("k", value) and None, "model": lambda state, value: state.update(k=value)},
+            "load": {"args": [], "run": lambda: read("k"), "model": lambda state: state.get("k")}}}
+    if "misspelt" in WORDS:
+        table["gett"] = table.pop("get")
     return {**table, **({"connect": lambda _: table} if "connects" in WORDS else {}), "close": lambda: stop.put(None),
             "contract": {"consistency": "linearizable", "keys": ["plain"]}}
 

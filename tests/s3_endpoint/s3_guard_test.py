@@ -49,5 +49,17 @@ class Guard(EndpointCase):
         self.assertIn("has sent no request to the S3 endpoint", self.fuzz("caches memory", 4, "--clients 1", WITHOUT_SECCOMP))
         self.assertEqual(self.facts(), [])
 
+    def test_a_table_of_operations_may_open_without_a_request(self):
+        self.fuzz("operations", 0)
+        self.assertIn("has to send one request", self.fuzz("operations", 4, sandbox=WITHOUT_SECCOMP))
+        self.fuzz("operations caches", 0, sandbox=WITHOUT_SECCOMP)
+
+    def test_its_operations_have_to_send_some(self):
+        said = self.sh(f"causalcheck fuzz 'exec:{PROBE} memory operations' --seed 1 --runs 3 --events 20 --jobs 1 --clients 1", 4)
+        self.assertIn("has sent no request to the S3 endpoint in its first calls", said)
+
+    def test_a_misspelt_verb_is_named(self):
+        self.assertIn("gett", self.fuzz("misspelt", 4))
+
     def test_the_flag_needs_a_table(self):
         self.assertIn("--s3: it needs an adapter with a table", self.sh("causalcheck fuzz memory --s3", 3))

@@ -20,6 +20,7 @@ constexpr Time kLongestLatency = std::chrono::seconds(1);
 // The harness decides when a call has taken too long. This keeps the library from doing so.
 constexpr int kNoTimeoutMs = 2'000'000'000;
 constexpr Time kUsualCallTimeout = std::chrono::seconds(10);
+constexpr int kCallsWithoutRequestMax = 8;
 
 Json failed(const std::string& text) { return {{"outcome", "info"}, {"text", text}}; }
 bool is_ok(const Json& response) { return member(response, "outcome") == "ok"; }
@@ -179,6 +180,7 @@ void Endpoint::forward(Client& client, Json request, const std::string& label) {
   const auto ends_connection = [](const Json& call) { return call.at(1) == "reopen"; };
   const bool is_call =
       request.contains("calls") && std::ranges::none_of(request["calls"], ends_connection);
+  expect_requests(member(request, "calls"));
   client.cause = client.calls[id] = {label, id, is_call};
   client.has_met_fault = client.is_hung = false;
   request["deadline_ms"] = kNoTimeoutMs;
@@ -189,6 +191,15 @@ void Endpoint::forward(Client& client, Json request, const std::string& label) {
   client.process->send(line_of(request));
   client.silent_since = now_;
   run(client);
+}
+
+// The greeting cannot try a table that has only operations of its own, since any of them may write.
+void Endpoint::expect_requests(const Json& calls) {
+  if (has_had_gate_ || launcher_.requests_served() > 0) return;
+  for (const Json& call : calls) {
+    if (text_of(call.at(1)) != "wait" && ++calls_without_request_ > kCallsWithoutRequestMax)
+      throw LostControl(no_request_text("in its first calls"));
+  }
 }
 
 void Endpoint::open_gate(const Json& line) {
@@ -281,6 +292,7 @@ void Endpoint::collect(Client& client) {
   if (!client.calls.contains(client.cause.request))
     client.cause =
         client.calls.empty() ? Cause{client.cause.client} : client.calls.rbegin()->second;
+  has_had_gate_ = has_had_gate_ || !requests.empty();
   gates_->add(process.port(), std::move(requests), client.cause);
 }
 

@@ -57,6 +57,7 @@ class Endpoint {
   void take_request(const Json& request, const std::string& label);
   [[nodiscard]] Json make_store(Client& client, bool is_first);
   void forward(Client& client, Json request, const std::string& label);
+  void expect_requests(const Json& calls);
   void open_gate(const Json& line);
   void kill(Client& client);
 
@@ -77,6 +78,8 @@ class Endpoint {
   std::ostream& out_;
   Json hello_{};  // the request
   bool connects_ = false;
+  bool has_had_gate_ = false;
+  int calls_without_request_ = 0;
   std::map<std::string, Client> clients_{};  // by name, without the incarnation
   Json report_{};                            // of the current step
 

@@ -13,10 +13,6 @@ constexpr int kProbingSleepMs = 20;
 constexpr int kStepMicroseconds = 250;
 constexpr int kHoldMicroseconds = 200'000;
 
-constexpr const char* kEndpointAdvice =
-    "Give the library the endpoint of env.s3 or AWS_ENDPOINT_URL, and no address or credentials of "
-    "your own";
-
 /// Why a table with this `hello` cannot be tested; empty if it can.
 std::string objection_to(const Json& hello) {
   const Json& offer = member(hello, "api");
@@ -87,11 +83,8 @@ class FirstContact {
            {"incarnation", 1},
            {"resume", nullptr}});
       if (!launcher_.is_in_real_time() && !follows_clock()) return std::nullopt;
-      if (!reads_here(hello["api"], has_opened_here)) {
-        return refusal(
-            std::string("the table has sent no request to the S3 endpoint when it was ") +
-            "opened and read, so the test stops before it writes. " + kEndpointAdvice);
-      }
+      if (const std::string why = doubt_about_endpoint(hello["api"], has_opened_here); !why.empty())
+        return refusal(why);
       ask(end_of_run_request());
       const bool connects = member(hello["api"], "connects") == true;
       return Greeting{declaration(std::move(hello), launcher_.is_in_real_time()),
@@ -118,15 +111,21 @@ class FirstContact {
     return process_->clock().monotonic() - before >= std::chrono::milliseconds(kProbingSleepMs - 1);
   }
 
-  // A store that has opened here may read from its cache. That is enough only if the guard
-  // keeps it from other servers, or if there is no call to try.
-  bool reads_here(const Json& offer, bool has_opened_here) {
+  /// Why the table may get no write; empty if it may.
+  std::string doubt_about_endpoint(const Json& offer, bool has_opened_here) {
+    const bool is_guarded = process_->guard().is_in_force();
     const Json read = harmless_call(offer);
-    if (read.is_null()) return has_opened_here;
+    if (read.is_null()) {
+      if (has_opened_here || is_guarded) return {};
+      return "this machine cannot keep the clients from other hosts, and the table has none of the "
+             "verbs get, has, size and keys to show that it uses the S3 endpoint. So the function "
+             "that makes the table has to send one request, such as a read";
+    }
     const std::uint64_t before = launcher_.requests_served();
     call(read);
-    return launcher_.requests_served() > before ||
-           (has_opened_here && process_->guard().is_in_force());
+    // A store that has opened here may read from its cache.
+    if (launcher_.requests_served() > before || (has_opened_here && is_guarded)) return {};
+    return no_request_text("when it was opened and read, so the test stops before it writes");
   }
 
   Greeting refusal(const std::string& why) { return failure({{"outcome", "fail"}, {"text", why}}); }
@@ -163,6 +162,12 @@ void adapt_offer(Json& offer) {
   if (offer.contains("verbs") && member(contract, "evicts").is_null() &&
       member(contract, "capacity").is_null())
     offer["contract"]["evicts"] = false;
+}
+
+std::string no_request_text(const std::string& when) {
+  return "the table has sent no request to the S3 endpoint " + when +
+         ". Give the library the endpoint of env.s3 or AWS_ENDPOINT_URL, and no address or "
+         "credentials of your own";
 }
 
 Json end_of_run_request() {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <string>
 
 #include "adapters/hosts/s3_endpoint/json.h"
 #include "adapters/hosts/s3_endpoint/launcher.h"
@@ -19,6 +20,9 @@ struct Greeting {
 
 /// Makes a library's offer, or the part of it in the response to a reset, that of the endpoint.
 void adapt_offer(Json& offer);
+
+/// Tells the user that the table has not used the endpoint `when`, and what to do.
+[[nodiscard]] std::string no_request_text(const std::string& when);
 
 /// The request that closes a client's store.
 [[nodiscard]] Json end_of_run_request();
