@@ -12,20 +12,27 @@ const {trueTime} = require('./simulation-world.js');
 /** @typedef {import('./simulation-requests').Request} Request */
 /** @typedef {import('./simulation-requests').Sent} Sent */
 /**
- * A delete marker has no body. A version that a later write replaced is kept for stale listings, and is `gone`.
- * @typedef {{number: number, id: string, time: number, body?: Buffer, etag?: string, headers: Record<string, string>, gone?: boolean}} Version
+ * `number` is that of the request that has begun it, and the highest is the current one. A delete marker has no ETag.
+ * The body is empty once only the description is needed.
+ * @typedef {{number: number, id: string, time: number, body: Buffer, size: number, etag?: string, headers: Record<string, string>}} Version
  */
 /**
- * A multipart upload. `object` is what it was completed as.
- * @typedef {{id: string, time: number, headers: Record<string, string>, parts: Map<number, Part>, isOpen: boolean, object?: Version}} Upload
+ * What has been written to one key. It stays after a delete. `versions` are those that exist, by number. `highest` and `ofNull`, the number
+ * of the last version with the id "null", outlast their versions. The others are for stale listings.
+ * @typedef {{versions: Version[], highest: number, ofNull: number, lastWrite: number, beforeLastWrite?: Version}} KeyHistory
  */
-/** @typedef {{body: Buffer, etag: string, time: number}} Part */
-/** @typedef {{versioning: boolean, objects: Map<string, Version[]>, uploads: Map<string, Upload[]>}} Bucket */
+/**
+ * A multipart upload. `object` is what it was completed as, and gets its number and its time.
+ * @typedef {{id: string, number: number, time: number, headers: Record<string, string>, parts: Map<number, Part>, isOpen: boolean, object?: Version}} Upload
+ */
+/** @typedef {{body: Buffer, etag: string, time: number, checksums: Record<string, string>}} Part */
+/** @typedef {{versioning?: 'Enabled' | 'Suspended', objects: ByKey<KeyHistory>, uploads: ByKey<Upload[]>}} Bucket */
 
 const ENDPOINT = 'http://s3.simulated.invalid';
 const KEPT_HEADERS = /^(x-amz-meta-.*|content-(type|language|disposition|encoding)|cache-control|expires)$/;
 const STORAGE_HEADERS = /^x-amz-(storage-class|server-side-encryption.*)$/;
 const CHECKSUM_HEADERS = /^x-amz-checksum-(crc|sha)/;
+const NO_BYTES = Buffer.alloc(0);
 const KEYS_MAX = 1000;  // in a listing, and in one request that deletes many
 const PART_BYTES_MIN = 5 << 20;
 const PAGE_SIZES = [KEYS_MAX, KEYS_MAX, KEYS_MAX, 1, 2, 2, 3, 7];
@@ -61,6 +68,8 @@ const xml = (status, root, content) =>
   reply(status, {'content-type': 'application/xml'}, Buffer.from(`<?xml version="1.0" encoding="UTF-8"?>\n<${root}>${content}</${root}>`));
 /** @param {number} status @param {string} code @param {string} [message] */
 const failure = (status, code, message = code) => xml(status, 'Error', elements({Code: code, Message: message}));
+/** @param {Response} response @param {Record<string, string>} headers @returns {Response} */
+const withHeaders = (response, headers) => ({...response, headers: {...response.headers, ...headers}});
 /** @param {Response} response of `failure` */
 const messageOf = ({body}) => unescaped(/<Message>(.*)<\/Message>/s.exec(Buffer.from(body).toString())?.[1] ?? 'not implemented by SimulatedS3');
 
@@ -82,6 +91,87 @@ function statusByConditions(headers, prefix, version) {
   return (noneMatch ? matches(noneMatch, version) : modified && version.time <= Date.parse(modified)) ? 304 : 200;
 }
 
+/** @param {Record<string, string>} headers */
+const checksumElements = (headers) =>
+  elements(Object.fromEntries(Object.entries(picked(headers, CHECKSUM_HEADERS)).map(([name, value]) => [`Checksum${name.split('-').at(-1)?.toUpperCase()}`, value])));
+/** @param {Request} request */
+const isConditionalWrite = ({method, headers}) => method !== 'GET' && method !== 'HEAD' && Boolean(headers['if-match'] || headers['if-none-match']);
+/** @param {Version} source @returns {Record<string, string>} */
+const originOfCopy = ({id}) => (id === 'null' ? {} : {'x-amz-copy-source-version-id': id});
+
+/** @param {Bucket} bucket @param {Request} request */
+const uploadOf = ({uploads}, {key, query}) => uploads.get(key)?.find(({id}) => id === query.get('uploadId'));
+
+/** @param {Upload} upload */
+function closeUpload(upload) {
+  upload.isOpen = false;
+  upload.parts.clear();
+}
+
+/** @param {Upload} upload */
+function checksumType({headers}) {
+  const algorithm = headers['x-amz-checksum-algorithm']?.toUpperCase();
+  return headers['x-amz-checksum-type'] ?? (algorithm && (algorithm === 'CRC64NVME' ? 'FULL_OBJECT' : 'COMPOSITE'));
+}
+
+/** @param {Upload} upload */
+const describedUpload = (upload) => ({StorageClass: upload.headers['x-amz-storage-class'] ?? 'STANDARD',
+                                      ChecksumAlgorithm: upload.headers['x-amz-checksum-algorithm'], ChecksumType: checksumType(upload)});
+
+/** How many elements of `list` come before the first that fails `isBefore`. @template T @param {T[]} list @param {(one: T) => boolean} isBefore */
+function placeIn(list, isBefore) {
+  let low = 0;
+  for (let high = list.length; low < high;) {
+    const middle = (low + high) >> 1;
+    if (isBefore(list[middle])) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** The first rows, and the last of them if others follow. @template T @param {Iterable<T>} rows @param {number} size */
+function pageOf(rows, size) {
+  /** @type {T[]} */
+  const page = [];
+  for (const row of rows) {
+    if (page.length === size) return {page, last: page.at(-1)};
+    page.push(row);
+  }
+  return {page, last: undefined};
+}
+
+/** A map that lists its keys in order. @template T */
+class ByKey {
+  /** @type {Map<string, T>} */
+  #values = new Map();
+  /** @type {string[]} */
+  #keys = [];
+
+  /** @param {string} key */
+  get(key) {
+    return this.#values.get(key);
+  }
+
+  /** @param {string} key @param {T} value */
+  set(key, value) {
+    if (!this.#values.has(key)) this.#keys.splice(this.#placeOf(key), 0, key);
+    this.#values.set(key, value);
+    return value;
+  }
+
+  /** The keys from `first` on that begin with `prefix`. @param {string} prefix @returns {Generator<[string, T]>} */
+  * under(prefix, first = '') {
+    for (let i = Math.max(this.#placeOf(prefix), this.#placeOf(first)); this.#keys[i]?.startsWith(prefix); i++) {
+      yield [this.#keys[i], /** @type {T} */ (this.#values.get(this.#keys[i]))];
+    }
+  }
+
+  /** @param {string} key */
+  #placeOf(key) {
+    return placeIn(this.#keys, (one) => inByteOrder(one, key) < 0);
+  }
+}
+
 class Buckets {
   /** @type {Map<string, Bucket>} */
   #buckets = new Map();
@@ -101,11 +191,19 @@ class Buckets {
     return sent.method === 'HEAD' ? {...response, body: Buffer.alloc(0)} : response;
   }
 
+  /** The response to a request that has met a rival. It ends the upload of a conditional completion. @param {Request} request */
+  conflicted(request) {
+    if (!isConditionalWrite(request)) return failure(409, 'OperationAborted');
+    const upload = uploadOf(this.#bucket(request.bucket), request);
+    if (upload) closeUpload(upload);
+    return failure(409, 'ConditionalRequestConflict');
+  }
+
   /** What was taken for buckets has turned out to be directories of the bucket `name`. @param {string} name @param {Set<string>} directories */
   #regroup(name, directories) {
     for (const kind of /** @type {const} */ (['objects', 'uploads'])) {
-      const moved = [...directories].map((directory) => ({directory, kept: [...this.#bucket(directory)[kind]]}));
-      for (const directory of directories) this.#bucket(directory)[kind].clear();
+      const moved = [...directories].map((directory) => ({directory, kept: [...this.#bucket(directory)[kind].under('')]}));
+      for (const directory of directories) Object.assign(this.#bucket(directory), {[kind]: new ByKey()});
       for (const {directory, kept} of moved) {
         for (const [key, all] of kept) this.#bucket(name)[kind].set(`${decodeURIComponent(directory)}/${key}`, /** @type {any} */ (all));
       }
@@ -114,7 +212,8 @@ class Buckets {
 
   /** @param {string} name */
   #bucket(name) {
-    const bucket = this.#buckets.get(name) ?? {versioning: this.versioning, objects: new Map(), uploads: new Map()};
+    /** @type {Bucket} */
+    const bucket = this.#buckets.get(name) ?? {versioning: this.versioning ? 'Enabled' : undefined, objects: new ByKey(), uploads: new ByKey()};
     this.#buckets.set(name, bucket);
     return bucket;
   }
@@ -129,7 +228,7 @@ class Buckets {
     }
     const code = invalid(request), bucket = this.#bucket(request.bucket);
     if (code) return failure(400, code);
-    const upload = bucket.uploads.get(key)?.find((/** @type {Upload} */ {id}) => id === query.get('uploadId'));
+    const upload = uploadOf(bucket, request);
     /** @param {(open: Upload) => Response} answer */
     const ofUpload = (answer) => () => (upload?.isOpen ? answer(upload) : failure(404, 'NoSuchUpload'));
     return {
@@ -138,22 +237,22 @@ class Buckets {
       CopyObject: () => this.#put(bucket, request),
       DeleteObject: () => this.#delete(bucket, key, query.get('versionId'), headers['if-match']),
       DeleteObjects: () => this.#deleteMany(bucket, body.toString()),
-      CreateBucket: () => reply(200),
-      HeadBucket: () => reply(200),
+      CreateBucket: () => reply(200, {location: `/${request.bucket}`}),
+      HeadBucket: () => reply(200, {'x-amz-bucket-region': 'us-east-1'}),
       GetBucketLocation: () => xml(200, 'LocationConstraint', ''),  // which stands for us-east-1
-      GetBucketVersioning: () => xml(200, 'VersioningConfiguration', bucket.versioning ? elements({Status: 'Enabled'}) : ''),
+      GetBucketVersioning: () => xml(200, 'VersioningConfiguration', elements({Status: bucket.versioning})),
       PutBucketVersioning: () => {
-        bucket.versioning = body.includes('<Status>Enabled');
+        bucket.versioning = body.includes('<Status>Enabled') ? 'Enabled' : 'Suspended';
         return reply(200);
       },
       ListObjects: () => this.#list(bucket, request, isStale),
       ListObjectVersions: () => this.#listVersions(bucket, request),
-      CreateMultipartUpload: () => Buckets.#createUpload(bucket, request),
+      CreateMultipartUpload: () => this.#createUpload(bucket, request),
       UploadPart: ofUpload((open) => this.#uploadPart(open, request)),
       CompleteMultipartUpload: upload?.object && may('completes again') ? () => Buckets.#completed(upload, request)
         : ofUpload((open) => this.#complete(bucket, open, request)),
       AbortMultipartUpload: ofUpload((open) => {
-        open.isOpen = false;
+        closeUpload(open);
         return reply(204);
       }),
       ListParts: ofUpload((open) => this.#listParts(open, request)),
@@ -163,19 +262,29 @@ class Buckets {
 
   /** The newest version, or the one with this id. @param {Bucket} bucket @param {string} key @param {string | null} [id] */
   #version(bucket, key, id = null) {
-    return bucket.objects.get(key)?.filter((version) => !version.gone && (id === null || version.id === id)).at(-1);
+    return bucket.objects.get(key)?.versions.findLast((version) => id === null || version.id === id);
   }
 
-  /** @param {Bucket} bucket @param {string} key @param {Buffer | undefined} body @param {Record<string, string>} headers */
-  #add(bucket, key, body, headers) {
-    const number = ++this.#writes, versions = bucket.objects.get(key) ?? [];
-    const id = bucket.versioning ? `v${String(number).padStart(8, '0')}` : 'null';
-    for (const version of versions) version.gone ||= version.id === id;
+  /** One that begins now. Without a body it is a delete marker. @param {Buffer | undefined} body @param {Record<string, string>} headers @returns {Version} */
+  #newVersion(body, headers) {
     const etag = body && `"${md5(body).toString('hex')}"`;
-    const gone = !body && !versions.some((version) => !version.gone) && !bucket.versioning;
-    /** @type {Version} */
-    const version = {number, id, time: wholeSeconds(), body, etag, headers, gone};
-    bucket.objects.set(key, [...versions, version]);
+    return {number: ++this.#writes, id: 'null', time: wholeSeconds(), body: body ?? NO_BYTES, size: body?.length ?? 0, etag, headers};
+  }
+
+  /** @param {Bucket} bucket @param {string} key @param {Version} version */
+  #add(bucket, key, version) {
+    const history = bucket.objects.get(key) ?? bucket.objects.set(key, {versions: [], highest: 0, ofNull: 0, lastWrite: 0});
+    const current = history.versions.at(-1);
+    history.lastWrite = this.#writes;
+    history.beforeLastWrite = current && {...current, body: NO_BYTES};
+    history.highest = Math.max(history.highest, version.number);
+    if (bucket.versioning === 'Enabled') {
+      version.id = `v${String(version.number).padStart(8, '0')}`;
+    } else {
+      history.ofNull = version.number;
+      history.versions = history.versions.filter(({id}) => id !== 'null');
+    }
+    if (version.etag || bucket.versioning) history.versions.splice(placeIn(history.versions, ({number}) => number < version.number), 0, version);
     return version;
   }
 
@@ -189,7 +298,7 @@ class Buckets {
     const version = this.#version(bucket, key, query.get('versionId'));
     const isById = query.has('versionId');
     if (!version) return failure(404, isById ? 'NoSuchVersion' : 'NoSuchKey');
-    if (!version.body) {
+    if (!version.etag) {
       const response = isById ? failure(405, 'MethodNotAllowed') : failure(404, 'NoSuchKey');
       const modified = isById && {'last-modified': new Date(version.time).toUTCString()};
       return {...response, headers: {...response.headers, ...Buckets.#identity(version), ...modified, 'x-amz-delete-marker': 'true'}};
@@ -202,7 +311,8 @@ class Buckets {
     const all = {'content-type': 'binary/octet-stream', 'accept-ranges': 'bytes', ...picked(version.headers, KEPT_HEADERS, STORAGE_HEADERS),
                  ...told, ...Object.fromEntries(asked)};
     const [, from, to] = /^bytes=(\d*)-(\d*)$/.exec(headers.range ?? '') ?? [];
-    if (!from && !to) {
+    // S3 ignores a range that is reversed, like one that it cannot read.
+    if (from ? to && Number(to) < Number(from) : !to) {
       const checksums = headers['x-amz-checksum-mode'] === 'ENABLED' ? picked(version.headers, CHECKSUM_HEADERS) : {};
       return reply(200, {...all, ...checksums}, Buffer.from(version.body));
     }
@@ -214,14 +324,14 @@ class Buckets {
 
   /** The error if a write's If-Match is not met. @param {string | undefined} condition @param {Version | undefined} current */
   static #unmet(condition, current) {
-    if (condition && !current?.body) return failure(404, 'NoSuchKey');
+    if (condition && !current?.etag) return failure(404, 'NoSuchKey');
     return condition && !matches(condition, current) ? failure(412, 'PreconditionFailed') : undefined;
   }
 
   /** The error if the conditions for a new object are not met. @param {Bucket} bucket @param {string} key @param {Record<string, string>} headers */
   #refusal(bucket, key, headers) {
     const current = this.#version(bucket, key);
-    return headers['if-none-match'] && current?.body ? failure(412, 'PreconditionFailed') : Buckets.#unmet(headers['if-match'], current);
+    return headers['if-none-match'] && current?.etag ? failure(412, 'PreconditionFailed') : Buckets.#unmet(headers['if-match'], current);
   }
 
   /** @param {Bucket} bucket @param {Request} request */
@@ -229,7 +339,7 @@ class Buckets {
     const unmet = this.#refusal(bucket, key, headers);
     if (unmet) return unmet;
     if ('x-amz-copy-source' in headers) return this.#copy(bucket, key, headers);
-    const version = this.#add(bucket, key, body, picked(headers, KEPT_HEADERS, STORAGE_HEADERS, CHECKSUM_HEADERS));
+    const version = this.#add(bucket, key, this.#newVersion(body, picked(headers, KEPT_HEADERS, STORAGE_HEADERS, CHECKSUM_HEADERS)));
     return reply(200, {...Buckets.#identity(version), ...picked(headers, CHECKSUM_HEADERS)});
   }
 
@@ -243,28 +353,29 @@ class Buckets {
   /** @param {Bucket} bucket @param {string} key @param {Record<string, string>} headers */
   #copy(bucket, key, headers) {
     const {source, id} = this.#source(headers);
-    if (!source?.body) return failure(404, 'NoSuchKey');
+    if (!source?.etag) return failure(404, 'NoSuchKey');
     if (statusByConditions(headers, 'x-amz-copy-source-', source) !== 200) return failure(412, 'PreconditionFailed');
     const replaces = headers['x-amz-metadata-directive'] === 'REPLACE', storage = picked(headers, STORAGE_HEADERS);
     const changesNothing = source === this.#version(bucket, key) && id === null && !replaces && Object.keys(storage).length === 0;
     if (changesNothing) return failure(400, 'InvalidRequest');
     const kept = {...picked(replaces ? headers : source.headers, KEPT_HEADERS), ...picked(source.headers, CHECKSUM_HEADERS), ...storage};
-    const copy = this.#add(bucket, key, source.body, kept);
-    const response = xml(200, 'CopyObjectResult', elements({ETag: copy.etag, LastModified: new Date(copy.time).toISOString()}));
-    return {...response, headers: {...response.headers, ...Buckets.#identity(copy)}};
+    const copy = this.#add(bucket, key, this.#newVersion(source.body, kept));
+    const content = elements({ETag: copy.etag, LastModified: new Date(copy.time).toISOString()}) + checksumElements(kept);
+    return withHeaders(xml(200, 'CopyObjectResult', content), {...Buckets.#identity(copy), ...originOfCopy(source)});
   }
 
   /** @param {Bucket} bucket @param {string} key @param {string | null} id @param {string | undefined} condition */
   #delete(bucket, key, id, condition) {
-    const version = this.#version(bucket, key, id);
+    const version = this.#version(bucket, key, id), history = bucket.objects.get(key);
     const unmet = Buckets.#unmet(condition, version);
     if (unmet) return unmet;
-    if (id !== null) {
-      if (version) version.gone = true;
-      return reply(204, {'x-amz-version-id': id});
+    const ofMarker = (/** @type {Version} */ marker) => reply(204, {'x-amz-version-id': marker.id, 'x-amz-delete-marker': 'true'});
+    if (id === null) {
+      const marker = this.#add(bucket, key, this.#newVersion(undefined, {}));
+      return bucket.versioning ? ofMarker(marker) : reply(204);
     }
-    const marker = this.#add(bucket, key, undefined, {});
-    return reply(204, marker.gone ? {} : {...Buckets.#identity(marker), 'x-amz-delete-marker': 'true'});
+    if (history) history.versions = history.versions.filter((one) => one !== version);
+    return version && !version.etag ? ofMarker(version) : reply(204, {'x-amz-version-id': id});
   }
 
   /** @param {Bucket} bucket @param {string} body */
@@ -274,37 +385,43 @@ class Buckets {
     const results = objects.map(([, object]) => {
       const [key, id, etag] = ['Key', 'VersionId', 'ETag'].map((name) => new RegExp(`<${name}>(.*?)</`, 's').exec(object)?.[1])
         .map((text) => text && unescaped(text));
-      const {status} = this.#delete(bucket, key ?? '', id ?? null, etag);
-      if (status !== 204) return `<Error>${elements({Key: key, Code: status === 404 ? 'NoSuchKey' : 'PreconditionFailed'})}</Error>`;
-      return body.includes('<Quiet>true') ? '' : `<Deleted>${elements({Key: key, VersionId: id})}</Deleted>`;
+      const {status, headers} = this.#delete(bucket, key ?? '', id ?? null, etag);
+      const code = status === 404 ? 'NoSuchKey' : 'PreconditionFailed';
+      if (status !== 204) return `<Error>${elements({Key: key, VersionId: id, Code: code, Message: code})}</Error>`;
+      const marker = headers['x-amz-delete-marker'] && {DeleteMarker: true, DeleteMarkerVersionId: headers['x-amz-version-id']};
+      return body.includes('<Quiet>true') ? '' : `<Deleted>${elements({Key: key, VersionId: id, ...marker})}</Deleted>`;
     });
     return xml(200, 'DeleteResult', (may('deletes reversed') ? results.reverse() : results).join(''));
   }
 
   /** @param {Bucket} bucket @param {Request} request */
-  static #createUpload(bucket, {bucket: name, key, headers}) {
+  #createUpload(bucket, {bucket: name, key, headers}) {
     const earlier = bucket.uploads.get(key) ?? [];
     const id = `u${String(earlier.length + 1).padStart(8, '0')}${md5(key).toString('hex', 0, 4)}`;
-    bucket.uploads.set(key, [...earlier, {id, time: wholeSeconds(), headers, parts: new Map(), isOpen: true}]);
-    return xml(200, 'InitiateMultipartUploadResult', elements({Bucket: name, Key: key, UploadId: id}));
+    const upload = {id, number: ++this.#writes, time: wholeSeconds(), headers, parts: new Map(), isOpen: true};
+    bucket.uploads.set(key, [...earlier, upload]);
+    const algorithm = headers['x-amz-checksum-algorithm'];
+    return withHeaders(xml(200, 'InitiateMultipartUploadResult', elements({Bucket: name, Key: key, UploadId: id})),
+                       algorithm ? {'x-amz-checksum-algorithm': algorithm, 'x-amz-checksum-type': checksumType(upload)} : {});
   }
 
   /** A part replaces an earlier one with its number. @param {Upload} upload @param {Request} request */
   #uploadPart(upload, {query, headers, body: sent}) {
-    let body = sent;
+    let body = sent, origin = {};
     const copies = 'x-amz-copy-source' in headers;
     if (copies) {
       const {source} = this.#source(headers);
-      if (!source?.body) return failure(404, 'NoSuchKey');
+      if (!source?.etag) return failure(404, 'NoSuchKey');
       if (statusByConditions(headers, 'x-amz-copy-source-', source) !== 200) return failure(412, 'PreconditionFailed');
       const range = headers['x-amz-copy-source-range'], [first, last] = /^bytes=(\d+)-(\d+)$/.exec(range ?? '')?.slice(1).map(Number) ?? [];
       if (range && !(first <= last && last < source.body.length)) return failure(400, 'InvalidArgument');
       body = range ? source.body.subarray(first, last + 1) : source.body;
+      origin = originOfCopy(source);
     }
-    const etag = `"${md5(body).toString('hex')}"`, time = wholeSeconds();
-    upload.parts.set(Number(query.get('partNumber')), {body, etag, time});
-    if (copies) return xml(200, 'CopyPartResult', elements({ETag: etag, LastModified: new Date(time).toISOString()}));
-    return reply(200, {etag, ...picked(headers, CHECKSUM_HEADERS)});
+    const etag = `"${md5(body).toString('hex')}"`, time = wholeSeconds(), checksums = picked(headers, CHECKSUM_HEADERS);
+    upload.parts.set(Number(query.get('partNumber')), {body, etag, time, checksums});
+    if (copies) return withHeaders(xml(200, 'CopyPartResult', elements({ETag: etag, LastModified: new Date(time).toISOString()})), origin);
+    return reply(200, {etag, ...checksums});
   }
 
   /** A refused request leaves the upload open. @param {Bucket} bucket @param {Upload} upload @param {Request} request */
@@ -322,45 +439,62 @@ class Buckets {
     if (parts.slice(0, -1).some((part) => part.length < this.minPartSize)) return failure(400, 'EntityTooSmall');
     const body = Buffer.concat(parts);
     if ((headers['x-amz-mp-object-size'] ?? String(body.length)) !== String(body.length)) return failure(400, 'InvalidRequest');
-    const checksums = {...upload.headers, ...headers}['x-amz-checksum-type'] === 'FULL_OBJECT' ? picked(headers, CHECKSUM_HEADERS) : {};
+    const checksums = (headers['x-amz-checksum-type'] ?? checksumType(upload)) === 'FULL_OBJECT' ? picked(headers, CHECKSUM_HEADERS) : {};
     if (hasWrongDigest(checksums, body)) return failure(400, 'BadDigest');
     const unmet = this.#refusal(bucket, key, headers);
     if (unmet) return unmet;
-    upload.object = this.#add(bucket, key, body, {...picked(upload.headers, KEPT_HEADERS, STORAGE_HEADERS), ...checksums});
-    upload.object.etag = `"${md5(Buffer.concat(parts.map(md5))).toString('hex')}-${parts.length}"`;
-    upload.isOpen = false;
+    const made = this.#newVersion(body, {...picked(upload.headers, KEPT_HEADERS, STORAGE_HEADERS), ...checksums});
+    made.etag = `"${md5(Buffer.concat(parts.map(md5))).toString('hex')}-${parts.length}"`;
+    this.#addUploaded(bucket, upload, request, made);
+    upload.object = {...made, body: NO_BYTES};
+    closeUpload(upload);
     return Buckets.#completed(upload, request);
   }
 
-  /** @param {Upload} upload @param {Request} request */
-  static #completed({object}, {host, path, bucket, key}) {
-    const response = xml(200, 'CompleteMultipartUploadResult', elements({Location: `http://${host}/${path}`, Bucket: bucket, Key: key, ETag: object?.etag}));
-    return {...response, headers: {...response.headers, ...(object && Buckets.#identity(object))}};
+  /**
+   * An object dates from the start of its upload, so a write that has begun since then may stay the current one. But a condition that is met has been
+   * checked against that write.
+   * @param {Bucket} bucket @param {Upload} upload @param {Request} request @param {Version} made
+   */
+  #addUploaded(bucket, upload, request, made) {
+    made.time = upload.time;
+    const isOvertaken = (bucket.objects.get(request.key)?.highest ?? 0) > upload.number, hasVersions = bucket.versioning === 'Enabled';
+    const loses = isOvertaken && !isConditionalWrite(request) && (hasVersions || may('uploads overtaken'));
+    if (loses || !isOvertaken) made.number = upload.number;
+    if (!loses || hasVersions) this.#add(bucket, request.key, made);
   }
 
   /** @param {Upload} upload @param {Request} request */
-  #listParts({id, parts}, {bucket, key, query}) {
-    const after = Number(query.get('part-number-marker') ?? 0), rows = [...parts].filter(([number]) => number > after).sort(([a], [b]) => a - b);
-    const page = rows.slice(0, this.#limit(query.get('max-parts'), String(after)));
+  static #completed(upload, {host, path, bucket, key}) {
+    const object = /** @type {Version} */ (upload.object);
+    const content = elements({Location: `http://${host}/${path}`, Bucket: bucket, Key: key, ETag: object.etag}) +
+      checksumElements(object.headers) + elements({ChecksumType: checksumType(upload)});
+    return withHeaders(xml(200, 'CompleteMultipartUploadResult', content), Buckets.#identity(object));
+  }
+
+  /** @param {Upload} upload @param {Request} request */
+  #listParts(upload, {bucket, key, query}) {
+    const after = Number(query.get('part-number-marker') ?? 0), rows = [...upload.parts].filter(([number]) => number > after).sort(([a], [b]) => a - b);
+    const {page, last} = pageOf(rows, this.#limit(query.get('max-parts'), String(after)));
     return xml(200, 'ListPartsResult',
-      elements({Bucket: bucket, Key: key, UploadId: id, PartNumberMarker: after, NextPartNumberMarker: page.at(-1)?.[0],
-                MaxParts: query.get('max-parts') ?? KEYS_MAX, IsTruncated: page.length > 0 && page.length < rows.length}) +
-      page.map(([number, {time, etag, body}]) =>
-        `<Part>${elements({PartNumber: number, LastModified: new Date(time).toISOString(), ETag: etag, Size: body.length})}</Part>`).join(''));
+      elements({Bucket: bucket, Key: key, UploadId: upload.id, ...describedUpload(upload), PartNumberMarker: after, NextPartNumberMarker: page.at(-1)?.[0],
+                MaxParts: query.get('max-parts') ?? KEYS_MAX, IsTruncated: last !== undefined}) +
+      page.map(([number, {time, etag, body, checksums}]) =>
+        `<Part>${elements({PartNumber: number, LastModified: new Date(time).toISOString(), ETag: etag, Size: body.length})}${checksumElements(checksums)}</Part>`).join(''));
   }
 
   /** @param {Bucket} bucket @param {Request} request */
   #listUploads(bucket, {bucket: name, query}) {
-    const {prefix, coded} = Buckets.#listing(bucket, query);
-    const after = query.get('key-marker') ?? '', marker = query.get('upload-id-marker');
-    const rows = [...bucket.uploads].filter(([key]) => key.startsWith(prefix)).sort(([a], [b]) => inByteOrder(a, b))
-      .flatMap(([key, uploads]) => uploads.map((upload) => ({key, ...upload})))
-      .filter(({key, id, isOpen}) => isOpen && (inByteOrder(key, after) > 0 || (key === after && marker && id > marker)));
-    const page = rows.slice(0, this.#limit(query.get('max-uploads'), after)), last = page.length < rows.length ? page.at(-1) : undefined;
+    const {prefix, coded} = Buckets.#listing(query);
+    const after = query.get('key-marker') ?? '', marker = query.get('upload-id-marker') ?? '';
+    const rows = bucket.uploads.under(prefix, after).flatMap(([key, uploads]) =>
+      uploads.filter(({id, isOpen}) => isOpen && (key !== after || (marker && id > marker))).map((upload) => ({key, upload})));
+    const {page, last} = pageOf(rows, this.#limit(query.get('max-uploads'), after));
     return xml(200, 'ListMultipartUploadsResult',
-      elements({Bucket: name, Prefix: coded(prefix), MaxUploads: query.get('max-uploads') ?? KEYS_MAX, EncodingType: query.get('encoding-type'),
-                IsTruncated: last !== undefined, NextKeyMarker: coded(last?.key), NextUploadIdMarker: last?.id}) +
-      page.map(({key, id, time}) => `<Upload>${elements({Key: coded(key), UploadId: id, Initiated: new Date(time).toISOString()})}</Upload>`).join(''));
+      elements({Bucket: name, Prefix: coded(prefix), KeyMarker: coded(after), UploadIdMarker: marker, MaxUploads: query.get('max-uploads') ?? KEYS_MAX,
+                EncodingType: query.get('encoding-type'), IsTruncated: last !== undefined, NextKeyMarker: coded(last?.key), NextUploadIdMarker: last?.upload.id}) +
+      page.map(({key, upload}) =>
+        `<Upload>${elements({Key: coded(key), UploadId: upload.id, Initiated: new Date(upload.time).toISOString(), ...describedUpload(upload)})}</Upload>`).join(''));
   }
 
   /** Listings do not vary if their page size was given. @param {string} name */
@@ -375,46 +509,47 @@ class Buckets {
     return Math.min(Number(asked ?? KEYS_MAX), KEYS_MAX, isUneven ? drawn(`page after ${after}`, [size, 1, size + 1]) : size);
   }
 
-  /** What the listings of a bucket begin with. @param {Bucket} bucket @param {URLSearchParams} query */
-  static #listing(bucket, query) {
+  /** What the listings of a bucket begin with. @param {URLSearchParams} query */
+  static #listing(query) {
     const prefix = query.get('prefix') ?? '', encodes = query.get('encoding-type') === 'url';
     return {
       prefix,
-      keys: [...bucket.objects.keys()].filter((key) => key.startsWith(prefix)).sort(inByteOrder),
       coded: (/** @type {string | undefined} */ text) => (encodes && text ? encodeURIComponent(text).replaceAll('%2F', '/') : text),
       head: {MaxKeys: query.get('max-keys') ?? 1000, EncodingType: query.get('encoding-type')},
     };
   }
 
   /** @param {Version} version */
-  static #described({time, etag, body, headers}) {
-    return {LastModified: new Date(time).toISOString(), ETag: etag, Size: body?.length, StorageClass: body && (headers['x-amz-storage-class'] ?? 'STANDARD')};
+  static #described({time, etag, size, headers}) {
+    return {LastModified: new Date(time).toISOString(), ETag: etag, Size: etag && size, StorageClass: etag && (headers['x-amz-storage-class'] ?? 'STANDARD')};
   }
 
   /** A stale listing lacks the last write under its prefix. @param {Bucket} bucket @param {Request} request @param {boolean} isStale */
   #list(bucket, {query, bucket: name}, isStale) {
-    const {prefix, keys, coded, head} = Buckets.#listing(bucket, query);
+    const {prefix, coded, head} = Buckets.#listing(query);
     const delimiter = query.get('delimiter') ?? '', token = query.get('continuation-token');
     const hasOddTokens = this.#mayInListing('tokens');
     if (token && hasOddTokens && token !== tokenOf(keyOf(token), true)) return failure(400, 'InvalidArgument');
     const after = token ? keyOf(token) : query.get('start-after') ?? query.get('marker') ?? '';
-    const newest = (/** @type {string} */ key) => bucket.objects.get(key)?.at(-1)?.number ?? 0;
-    const lastWrite = isStale ? keys.reduce((most, key) => Math.max(most, newest(key)), 0) : -1;
-    /** @type {Map<string, Version | undefined>} a common prefix has no version */
-    const rows = new Map();
-    for (const key of keys) {
-      const version = newest(key) === lastWrite ? bucket.objects.get(key)?.at(-2) : this.#version(bucket, key);
-      const cut = delimiter ? key.indexOf(delimiter, prefix.length) : -1;
-      const row = cut < 0 ? key : key.slice(0, cut + delimiter.length);
-      if (version?.body && inByteOrder(row, after) > 0) rows.set(row, cut < 0 ? version : undefined);
+    const unseen = isStale ? bucket.objects.under(prefix).reduce((most, [, {lastWrite}]) => Math.max(most, lastWrite), 0) : 0;
+    /** @type {string | undefined} the last such key before the first row */
+    let deleted;
+    /** A common prefix has no version. @returns {Generator<[string, Version | undefined]>} */
+    function* rows() {
+      let previous = after;
+      for (const [key, history] of bucket.objects.under(prefix, after)) {
+        const version = history.lastWrite === unseen ? history.beforeLastWrite : history.versions.at(-1);
+        const cut = delimiter ? key.indexOf(delimiter, prefix.length) : -1;
+        const row = cut < 0 ? key : key.slice(0, cut + delimiter.length);
+        if (inByteOrder(row, previous) <= 0) continue;
+        if (version?.etag) yield [previous = row, cut < 0 ? version : undefined];
+        else if (previous === after && cut < 0) deleted = key;
+      }
     }
+    const whole = pageOf(rows(), this.#limit(query.get('max-keys'), after)), hasTokens = query.get('list-type') === '2';
     // S3 may spend a whole page on keys that were deleted.
-    const hasTokens = query.get('list-type') === '2', [first] = rows.keys();
-    const skipped = hasTokens && first !== undefined && this.#mayInListing('empty pages')
-      ? keys.filter((key) => inByteOrder(key, after) > 0 && inByteOrder(key, first) < 0 && !this.#version(bucket, key)?.body &&
-                             !(delimiter && key.includes(delimiter, prefix.length))).at(-1) : undefined;
-    const page = skipped ? [] : [...rows].slice(0, this.#limit(query.get('max-keys'), after));
-    const last = skipped ?? (page.length < rows.size ? page.at(-1)?.[0] : undefined);
+    const skipped = hasTokens && whole.page.length > 0 && this.#mayInListing('empty pages') ? deleted : undefined;
+    const page = skipped ? [] : whole.page, last = skipped ?? whole.last?.[0];
     const next = hasTokens ? {KeyCount: page.length, ContinuationToken: token, NextContinuationToken: last && tokenOf(last, hasOddTokens),
                               StartAfter: coded(query.get('start-after') ?? undefined)}
       : {Marker: coded(after), NextMarker: delimiter || !this.#mayInListing('no next marker') ? coded(last) : undefined};
@@ -426,19 +561,22 @@ class Buckets {
 
   /** @param {Bucket} bucket @param {Request} request */
   #listVersions(bucket, {query, bucket: name}) {
-    const {prefix, keys, coded, head} = Buckets.#listing(bucket, query);
-    const after = query.get('key-marker') ?? '';
-    const marker = bucket.objects.get(after)?.filter(({id}) => id === query.get('version-id-marker')).at(-1)?.number ?? 0;
-    const rows = keys.flatMap((key) => (bucket.objects.get(key) ?? []).filter(({gone}) => !gone).reverse()
-      .map((version, age) => ({key, version, age}))
-      .filter(({version}) => inByteOrder(key, after) > 0 || (key === after && version.number < marker)));
-    const page = rows.slice(0, this.#limit(query.get('max-keys'), after)), last = page.length < rows.length ? page.at(-1) : undefined;
+    const {prefix, coded, head} = Buckets.#listing(query);
+    const after = query.get('key-marker') ?? '', marker = query.get('version-id-marker') ?? '';
+    function* rows() {
+      for (const [key, {versions, ofNull}] of bucket.objects.under(prefix, after)) {
+        // The version that the marker names may have been deleted since.
+        const below = key !== after ? Infinity : marker === 'null' ? ofNull : Number(marker.slice(1));
+        for (let i = placeIn(versions, ({number}) => number < below); i-- > 0;) yield {key, version: versions[i], isLatest: i === versions.length - 1};
+      }
+    }
+    const {page, last} = pageOf(rows(), this.#limit(query.get('max-keys'), after));
     return xml(200, 'ListVersionsResult',
-      elements({Name: name, Prefix: coded(prefix), ...head, IsTruncated: last !== undefined,
+      elements({Name: name, Prefix: coded(prefix), KeyMarker: coded(after), VersionIdMarker: marker, ...head, IsTruncated: last !== undefined,
                 NextKeyMarker: coded(last?.key), NextVersionIdMarker: last?.version.id}) +
-      page.map(({key, version, age}) => {
-        const tag = version.body ? 'Version' : 'DeleteMarker';
-        return `<${tag}>${elements({Key: coded(key), VersionId: version.id, IsLatest: age === 0, ...Buckets.#described(version)})}</${tag}>`;
+      page.map(({key, version, isLatest}) => {
+        const tag = version.etag ? 'Version' : 'DeleteMarker';
+        return `<${tag}>${elements({Key: coded(key), VersionId: version.id, IsLatest: isLatest, ...Buckets.#described(version)})}</${tag}>`;
       }).join(''));
   }
 }
@@ -496,7 +634,7 @@ class SimulatedS3 {
       // S3 sends the status of these requests before it has done their work.
       const isLong = 'x-amz-copy-source' in headers || operationOf(request) === 'CompleteMultipartUpload';
       if (fault === 'throttle') return failure(isLong && may('errors with 200') ? 200 : 503, 'SlowDown');
-      if (fault === 'conflict') return failure(409, conditions.length > 0 ? 'ConditionalRequestConflict' : 'OperationAborted');
+      if (fault === 'conflict') return this.#buckets.conflicted(request);
       if (fault === 'duplicate') this.#buckets.answer(request, false);
       const response = this.#buckets.answer(request, fault === 'stale-list');
       if (fault === '500') return failure(500, 'InternalError');

@@ -17,7 +17,7 @@ class EndpointCase(SimulationCase):
         """The URL of a new S3 without faults, which ends with the test."""
         build = pathlib.Path(str(shutil.which("causalcheck"))).resolve().parents[2]  # it is in harness/cli
         command = [str(build / "adapters/hosts/s3_endpoint/causalcheck-s3"), "--serve"]
-        server = self.enterContext(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
+        self.server = server = self.enterContext(subprocess.Popen(command, env=self.env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
         assert server.stdin and server.stdout
         self.addCleanup(server.stdin.close)
         return str(server.stdout.readline().strip())

@@ -10,26 +10,30 @@ import importlib.util
 import json
 import re
 import sys
+import time
 from typing import Any
 
 from tests.program import SOURCE
 from tests.s3_endpoint.endpoint_case import EndpointCase
 
 # Each reads scripts, and prints the responses. A script has the options of a new SimulatedS3 and its requests.
+# One with the header x-later is sent in a later second.
 NODE = """
 const {SimulatedS3} = require('causalcheck/simulation');
+const {setTime, trueTime} = require('./node_modules/causalcheck/simulation-world.js');
+const ask = (s3, request) => (request.headers['x-later'] && setTime(trueTime() + 1000), s3.respond(request));
 console.log(JSON.stringify(require('./scripts.json').map(([options, requests]) => {
   const s3 = new SimulatedS3(options);
-  return requests.map(([method, url, headers, body]) => s3.respond({method, url, headers, body}))
+  return requests.map(([method, url, headers, body]) => ask(s3, {method, url, headers, body}))
     .map(({status, headers, body}) => [status, headers, String(body)]);
 })));
 """
 PYTHON = """
-import json
+import json, time
 from causalcheck.simulation import SimulatedS3
 def responses(options, requests):
     s3 = SimulatedS3(**options)
-    found = [s3.respond(method, url, headers, body.encode()) for method, url, headers, body in requests]
+    found = [time.sleep("x-later" in headers) or s3.respond(method, url, headers, body.encode()) for method, url, headers, body in requests]
     return [[one.status, one.headers, one.body.decode()] for one in found]
 print(json.dumps([responses(*script) for script in json.load(open("scripts.json"))]))
 """
@@ -121,18 +125,38 @@ def encoded(digest: bytes) -> str:
     return base64.b64encode(digest).decode()
 
 
+def versioning(status: str) -> Step:
+    return "PUT", "?versioning", {}, f"<VersioningConfiguration><Status>{status}</Status></VersioningConfiguration>", "200"
+
+
+class Upload:
+    """The steps of the upload to k that has this number, and one part."""
+
+    def __init__(self, number: int, body: str) -> None:
+        self.url, self.body = f"/k?uploadId=u{number:08}{hashlib.md5(b'k').hexdigest()[:8]}", body
+
+    def begin(self, expected: str = "200", **headers: str) -> list[Step]:
+        return [("POST", "/k?uploads", headers, "", expected), ("PUT", f"{self.url}&partNumber=1", {}, self.body, "200")]
+
+    def complete(self, expected: str = "200", **headers: str) -> Step:
+        tag = hashlib.md5(self.body.encode()).hexdigest()
+        return "POST", self.url, headers, f"<U><Part><PartNumber>1</PartNumber><ETag>{tag}</ETag></Part></U>", expected
+
+
 class S3Requests(EndpointCase):
     def responses_of_endpoint(self, steps: list[Step]) -> list[Any]:
         connection = http.client.HTTPConnection(self.plain_endpoint().removeprefix("http://"))
         self.addCleanup(connection.close)
         responses = []
         for method, url, headers, body, _ in steps:
+            time.sleep("x-later" in headers)
             connection.request(method, f"/bucket{url}", body.encode(), headers)
             response = connection.getresponse()
             responses.append([response.status, dict(response.getheaders()), response.read().decode()])
         return responses
 
-    def assert_scripts(self, *scripts: tuple[dict[str, Any], list[Step]]) -> None:
+    def assert_scripts(self, *scripts: tuple[dict[str, Any], list[Step]]) -> list[str]:
+        """Returns the bodies of each server's responses to each script."""
         self.install_node_library()
         self.write("ask.js", NODE)
         self.write("ask.py", PYTHON)
@@ -149,6 +173,7 @@ class S3Requests(EndpointCase):
             for step, (status, headers, body) in zip(steps, responses, strict=True):
                 told = f"{status} {json.dumps(headers, sort_keys=True)} {body}"
                 self.assertRegex(told, re.compile(f"^{step[4]}", re.S), f"{server}: {str(step)[:300]}")
+        return ["".join(body for _, _, body in responses) for _, _, responses in found]
 
     def test_what_is_not_implemented_is_501_and_changes_nothing(self) -> None:
         refused = [
@@ -201,7 +226,8 @@ class S3Requests(EndpointCase):
             ("PUT", "/k", {"if-none-match": "*"}, "", "412"),
             ("HEAD", "/k", {}, "", '200.*"content-length": "9".*} $'),
             *(("GET", "/k", {"range": f"bytes={asked}"}, "", expected) for asked, expected in (
-                ("2-3", "206.*2-3/9.* 34$"), ("7-", "206.* 89$"), ("7-99", "206.*7-8/9"), ("-99", f"206.* {BODY}$"), ("9-", "416"), ("-0", "416"))),
+                ("2-3", "206.*2-3/9.* 34$"), ("7-", "206.* 89$"), ("7-99", "206.*7-8/9"), ("-99", f"206.* {BODY}$"), ("9-", "416"), ("-0", "416"),
+                ("5-4", f"200.* {BODY}$"), ("99-4", f"200.* {BODY}$"), ("4-4", "206.* 5$"))),
             ("PUT", "/copy", COPY | {"if-none-match": "*"}, "", "200.*CopyObjectResult"),
             ("PUT", "/copy", COPY | {"if-none-match": "*"}, "", "412"),
             ("DELETE", "/k", {"if-match": ETAG}, "", "204"),
@@ -228,7 +254,7 @@ class S3Requests(EndpointCase):
 
     def test_versions(self) -> None:
         self.assert_scripts(({}, [
-            ("PUT", "?versioning", {}, "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>", "200"),
+            versioning("Enabled"),
             ("GET", "?versioning", {}, "", "200.*Enabled"),
             ("PUT", "/k", {}, BODY, "200.*v00000001"),
             ("DELETE", "/k", {}, "", "204.*delete-marker.*v00000002"),
@@ -239,6 +265,62 @@ class S3Requests(EndpointCase):
             ("GET", "?versions&key-marker=k&version-id-marker=v00000002", {}, "", "200(?!.*<DeleteMarker>).*v00000001.*<IsLatest>false"),
             ("DELETE", "/k?versionId=v00000002", {}, "", "204"),
             UNCHANGED,
+        ]))
+
+    def test_responses_name_versions_and_delete_markers(self) -> None:
+        def delete(fields: str, expected: str) -> Step:
+            return "POST", "?delete", {}, f"<Delete><Object><Key>k</Key>{fields}</Object></Delete>", f"200.*{expected}"
+
+        self.assert_scripts(({}, [
+            ("HEAD", "", {}, "", '200.*"x-amz-bucket-region": "us-east-1"'),
+            ("GET", "?versioning", {}, "", "200(?!.*Status)"),
+            versioning("Enabled"),
+            PUT,
+            ("PUT", "/copy", COPY, "", '200.*"x-amz-copy-source-version-id": "v00000001"'),
+            *(delete("", f"<DeleteMarker>true</DeleteMarker><DeleteMarkerVersionId>v0000000{n}<") for n in (3, 4)),
+            delete("<VersionId>v00000003</VersionId>", "<DeleteMarkerVersionId>v00000003<"),
+            ("DELETE", "/k?versionId=v00000004", {}, "", '204.*"x-amz-delete-marker": "true"'),
+            ("GET", "?versions&key-marker=k&version-id-marker=v00000004", {}, "", "200.*<KeyMarker>k<.*<Version>.*v00000001"),
+            ("DELETE", "/k?versionId=v00000001", {}, "", "204(?!.*delete-marker)"),
+            versioning("Suspended"),
+            ("GET", "?versioning", {}, "", "200.*<Status>Suspended<"),
+            ("DELETE", "/k", {}, "", '204.*"x-amz-delete-marker": "true".*"x-amz-version-id": "null"'),
+            ("GET", "?versions&prefix=k", {}, "", "200.*<DeleteMarker><Key>k</Key><VersionId>null<"),
+        ]))
+
+    def test_an_upload_dates_from_its_start(self) -> None:
+        upload = Upload(1, BODY)
+        steps = [*upload.begin(), ("GET", "?uploads", {}, "", "200"), upload.complete(**{"x-later": "1"}), ("PUT", "/later", {}, "", "200"),
+                 ("GET", "?list-type=2", {}, "", "200")]
+        for bodies in self.assert_scripts(({}, steps)):
+            began, uploaded, later = re.findall("<(?:Initiated|LastModified)>(.*?)<", bodies)
+            self.assertEqual(uploaded, began)
+            self.assertLess(began, later)
+
+    def test_with_versions_the_write_that_began_last_is_current(self) -> None:
+        first, second, third = Upload(1, "first"), Upload(2, "second"), Upload(3, "third")
+        self.assert_scripts(({}, [
+            versioning("Enabled"),
+            *first.begin(), *second.begin(), *third.begin(),
+            second.complete(), first.complete("200.*v00000001"),
+            ("GET", "/k", {}, "", "200.* second$"),
+            ("GET", "/k?versionId=v00000001", {}, "", "200.* first$"),
+            ("GET", "?versions", {}, "", "200.*v00000002</VersionId><IsLatest>true.*v00000001</VersionId><IsLatest>false"),
+            PUT,
+            third.complete(**{"if-match": ETAG}),
+            ("GET", "/k", {}, "", "200.* third$"),
+        ]))
+
+    def test_responses_name_the_checksums_of_an_upload(self) -> None:
+        upload, crc = Upload(1, BODY), {"x-amz-checksum-crc32": encoded(bytes.fromhex("cbf43926"))}
+        named, value = "<ChecksumAlgorithm>CRC32<.*<ChecksumType>FULL_OBJECT<", f"<ChecksumCRC32>{re.escape(*crc.values())}<"
+        self.assert_scripts(({}, [
+            *upload.begin('200.*algorithm": "CRC32".*type": "FULL_OBJECT"', **{"x-amz-checksum-algorithm": "CRC32", "x-amz-checksum-type": "FULL_OBJECT"}),
+            ("PUT", f"{upload.url}&partNumber=1", crc, BODY, "200"),
+            ("GET", upload.url, {}, "", f"200.*{named}.*<Part>.*{value}"),
+            ("GET", "?uploads", {}, "", f"200.*<Upload>.*{named}"),
+            upload.complete(f"200.*{value}.*FULL_OBJECT", **crc),
+            ("PUT", "/copy", COPY, "", f"200.*{value}"),
         ]))
 
     def test_conditions_by_date(self) -> None:
@@ -328,7 +410,7 @@ class S3Requests(EndpointCase):
             complete(both, "400.*BadDigest", **{"x-amz-checksum-type": "FULL_OBJECT", "x-amz-checksum-crc32": "AAAAAA=="}),
             ("GET", f"/k?uploadId={first}&part-number-marker=1&max-parts=1", {}, "", "200.*Marker>2<.*true.*<PartNumber>2<(?!.*<Part>)"),
             ("GET", "?uploads&max-uploads=1", {}, "", f"200.*true.*<NextUploadIdMarker>{first}"),
-            ("GET", f"?uploads&key-marker=k&upload-id-marker={first}", {}, "", f"200(?!.*{first}).*false.*{second}"),
+            ("GET", f"?uploads&key-marker=k&upload-id-marker={first}", {}, "", f"200(?!.*<UploadId>{first}).*false.*{second}"),
             UNCHANGED,
             complete(both, f"200.*{etag}-2", **{"if-match": ETAG}),
             ("GET", "/k", {"range": "bytes=-4"}, "", f'206.*{etag}-2.*"x-amz-meta-a": "{first}".* x234$'),

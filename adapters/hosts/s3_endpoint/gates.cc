@@ -33,10 +33,6 @@ std::string request_detail(const Request& request) {
   return text;
 }
 
-bool is_conditional_write(const Request& request) {
-  return !request.reads() && !request.headers.picked("if-match if-none-match").empty();
-}
-
 bool is_late(const Gates::Gate& gate) { return gate.fault == "late-request"; }
 
 }  // namespace
@@ -57,7 +53,7 @@ void Gates::add(HttpPort& port, std::vector<Incoming> requests, const Cause& cau
                                             : "write"},
                  {"text", names_.numbered(request_text(request))},
                  {"s3", true},
-                 {"conditional", is_conditional_write(request)},
+                 {"conditional", request.is_conditional_write()},
                  {"in_call", cause.is_call}};
     if (traces_) gate["detail"] = names_.masked(request_detail(request));
     report_["gates"].push_back(std::move(gate));
@@ -92,8 +88,7 @@ void Gates::take_effect(std::uint64_t id, Gate& gate, std::int64_t now) {
   } else if (gate.fault == "throttle") {
     gate.response = buckets_.throttled(request);
   } else {
-    gate.response = error_response(
-        409, is_conditional_write(request) ? "ConditionalRequestConflict" : "OperationAborted");
+    gate.response = buckets_.conflicted(request);
   }
   if (gate.response.status == 501) {
     report_["warnings"].push_back("the S3 endpoint does not implement " +

@@ -4,17 +4,19 @@ from __future__ import annotations
 
 import asyncio
 import base64
+import bisect
 import email.utils
 import hashlib
 import html
 import importlib
 import inspect
 import io
+import itertools
 import re
 import time
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
-from typing import Any, TypeVar
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Any, Generic, TypeVar
 from urllib.parse import unquote
 
 from ._clocks import true_time_ns
@@ -29,6 +31,7 @@ _PART_BYTES_MIN = 5 << 20
 _PAGE_SIZES = (_KEYS_MAX, _KEYS_MAX, _KEYS_MAX, 1, 2, 2, 3, 7)
 
 _Choice = TypeVar("_Choice")
+_Value = TypeVar("_Value")
 
 
 @dataclass
@@ -40,24 +43,45 @@ class S3Response:
 
 @dataclass
 class _Version:
-    number: int
-    id: str
+    number: int  # of the request that has begun it; the highest is the current one
     time: int
-    body: bytes | None  # a delete marker has none
-    etag: str | None
+    body: bytes  # empty once only its description is needed
+    size: int
+    etag: str | None  # a delete marker has none
     headers: dict[str, str]
-    gone: bool  # a later write has replaced it; it is kept for stale listings
+    id: str = "null"
+
+    def __lt__(self, other: _Version) -> bool:
+        return self.number < other.number
 
     def identity(self) -> dict[str, str]:
         told = {"etag": self.etag, "x-amz-version-id": None if self.id == "null" else self.id}
         return {name: value for name, value in told.items() if value}
 
+    def as_origin(self) -> dict[str, str]:
+        return {} if self.id == "null" else {"x-amz-copy-source-version-id": self.id}
+
     def described(self) -> str:
         modified = _iso_date(self.time)
-        if self.body is None:
+        if self.etag is None:
             return _elements(LastModified=modified)
         storage = self.headers.get("x-amz-storage-class", "STANDARD")
-        return _elements(LastModified=modified, ETag=self.etag, Size=len(self.body), StorageClass=storage)
+        return _elements(LastModified=modified, ETag=self.etag, Size=self.size, StorageClass=storage)
+
+
+@dataclass
+class _KeyHistory:
+    """What has been written to one key. It stays after a delete."""
+
+    versions: list[_Version] = field(default_factory=list)  # those that exist, by number
+    highest: int = 0  # this number and the next outlast their versions
+    of_null: int = 0  # of the last version with the id "null"
+    last_write: int = 0  # this and the next are for stale listings
+    before_last_write: _Version | None = None
+
+    @property
+    def current(self) -> _Version | None:
+        return self.versions[-1] if self.versions else None
 
 
 @dataclass
@@ -65,28 +89,73 @@ class _Part:
     body: bytes
     etag: str
     time: int
+    checksums: dict[str, str]
 
 
 @dataclass
 class _Upload:
     id: str
+    number: int  # the object gets this and the time
     time: int
     headers: dict[str, str]
     parts: dict[int, _Part] = field(default_factory=dict)
     is_open: bool = True
     object: _Version | None = None  # what it was completed as
 
+    def close(self) -> None:
+        self.is_open = False
+        self.parts.clear()
+
+    @property
+    def checksum_type(self) -> str | None:
+        algorithm = self.headers.get("x-amz-checksum-algorithm", "").upper()
+        usual = None if not algorithm else "FULL_OBJECT" if algorithm == "CRC64NVME" else "COMPOSITE"
+        return self.headers.get("x-amz-checksum-type", usual)
+
+    def described(self) -> str:
+        storage, algorithm = self.headers.get("x-amz-storage-class", "STANDARD"), self.headers.get("x-amz-checksum-algorithm")
+        return _elements(StorageClass=storage, ChecksumAlgorithm=algorithm, ChecksumType=self.checksum_type)
+
+
+class _ByKey(Generic[_Value]):
+    """A map that lists its keys in order."""
+
+    def __init__(self) -> None:
+        self._values: dict[str, _Value] = {}
+        self._keys: list[str] = []
+
+    def get(self, key: str) -> _Value | None:
+        return self._values.get(key)
+
+    def set(self, key: str, value: _Value) -> _Value:
+        if key not in self._values:
+            bisect.insort(self._keys, key)
+        self._values[key] = value
+        return value
+
+    def under(self, prefix: str, first: str = "") -> Iterator[tuple[str, _Value]]:
+        """The keys from `first` on that begin with `prefix`."""
+        for place in range(bisect.bisect_left(self._keys, max(prefix, first)), len(self._keys)):
+            if not (key := self._keys[place]).startswith(prefix):
+                return
+            yield key, self._values[key]
+
 
 @dataclass
 class _Bucket:
-    versioning: bool
-    objects: dict[str, list[_Version]] = field(default_factory=dict)
-    uploads: dict[str, list[_Upload]] = field(default_factory=dict)
+    versioning: str | None  # "Enabled" or "Suspended"
+    objects: _ByKey[_KeyHistory] = field(default_factory=_ByKey)
+    uploads: _ByKey[list[_Upload]] = field(default_factory=_ByKey)
+
+    def history(self, key: str) -> _KeyHistory:
+        return self.objects.get(key) or _KeyHistory()
 
     def version(self, key: str, wanted: str | None = None) -> _Version | None:
         """The newest one, or the one with this id."""
-        found = [one for one in self.objects.get(key, ()) if not one.gone and wanted in (None, one.id)]
-        return found[-1] if found else None
+        return next((one for one in reversed(self.history(key).versions) if wanted in (None, one.id)), None)
+
+    def upload(self, request: Request) -> _Upload | None:
+        return next((one for one in self.uploads.get(request.key) or () if one.id == request.query.get("uploadId")), None)
 
 
 def _now() -> int:
@@ -162,6 +231,21 @@ def _picked(headers: Mapping[str, str], *names: re.Pattern[str]) -> dict[str, st
     return {name: value for name, value in headers.items() if any(one.fullmatch(name) for one in names)}
 
 
+def _checksum_elements(headers: Mapping[str, str]) -> str:
+    checksums = _picked(headers, _CHECKSUM_HEADERS)
+    return _elements(**{f"Checksum{name.rpartition('-')[2].upper()}": value for name, value in checksums.items()})
+
+
+def _is_conditional_write(request: Request) -> bool:
+    return request.method not in ("GET", "HEAD") and ("if-match" in request.headers or "if-none-match" in request.headers)
+
+
+def _page(rows: Iterable[_Value], size: int) -> tuple[list[_Value], bool]:
+    """The first rows, and whether it is truncated."""
+    page = list(itertools.islice(rows, size + 1))
+    return page[:size], 0 < size < len(page)
+
+
 def _seconds(date: str) -> int:
     return email.utils.mktime_tz(email.utils.parsedate_tz(date) or (1970, 1, 1, 0, 0, 0, 0, 0, 0, 0))
 
@@ -180,7 +264,7 @@ def _unmet(condition: str | None, current: _Version | None) -> S3Response | None
     """The error if a write's If-Match is not met."""
     if not condition:
         return None
-    if current is None or current.body is None:
+    if current is None or current.etag is None:
         return _failure(404, "NoSuchKey")
     return None if _matches(condition, current) else _failure(412, "PreconditionFailed")
 
@@ -210,17 +294,26 @@ class _Buckets:
         self.writes = 0
 
     def bucket(self, name: str) -> _Bucket:
-        return self.buckets.setdefault(name, _Bucket(self.versioning))
+        return self.buckets.setdefault(name, _Bucket("Enabled" if self.versioning else None))
 
     def regroup(self, name: str, directories: set[str]) -> None:
         """What was taken for buckets has turned out to be directories of the bucket `name`."""
-        moved = {f"{unquote(one)}/{key}": kept for one in directories for key, kept in self.bucket(one).objects.items()}
-        begun = {f"{unquote(one)}/{key}": kept for one in directories for key, kept in self.bucket(one).uploads.items()}
+        moved = {one: (self.bucket(one).objects, self.bucket(one).uploads) for one in directories}
         for directory in directories:
-            self.bucket(directory).objects.clear()
-            self.bucket(directory).uploads.clear()
-        self.bucket(name).objects.update(moved)
-        self.bucket(name).uploads.update(begun)
+            self.bucket(directory).objects, self.bucket(directory).uploads = _ByKey(), _ByKey()
+        for directory, (objects, uploads) in moved.items():
+            for key, history in objects.under(""):
+                self.bucket(name).objects.set(f"{unquote(directory)}/{key}", history)
+            for key, begun in uploads.under(""):
+                self.bucket(name).uploads.set(f"{unquote(directory)}/{key}", begun)
+
+    def conflicted(self, request: Request) -> S3Response:
+        """The response to a request that has met a rival. It ends the upload of a conditional completion."""
+        if not _is_conditional_write(request):
+            return _failure(409, "OperationAborted")
+        if upload := self.bucket(request.bucket).upload(request):
+            upload.close()
+        return _failure(409, "ConditionalRequestConflict")
 
     def answer(self, request: Request, is_stale: bool = False) -> S3Response:
         response = self.route(self.addresses.resolve(request), is_stale)
@@ -257,28 +350,40 @@ class _Buckets:
         if operation == "GetBucketLocation":
             return _xml(200, "LocationConstraint", "")  # which stands for us-east-1
         if operation == "GetBucketVersioning":
-            return _xml(200, "VersioningConfiguration", _elements(Status="Enabled" if bucket.versioning else None))
+            return _xml(200, "VersioningConfiguration", _elements(Status=bucket.versioning))
         if operation == "PutBucketVersioning":
-            bucket.versioning = b"<Status>Enabled" in request.body
-        return _reply(200)
+            bucket.versioning = "Enabled" if b"<Status>Enabled" in request.body else "Suspended"
+            return _reply(200)
+        if operation == "CreateBucket":
+            return _reply(200, {"location": f"/{request.bucket}"})
+        return _reply(200, {"x-amz-bucket-region": "us-east-1"})
 
-    def add(self, bucket: _Bucket, key: str, body: bytes | None, headers: dict[str, str]) -> _Version:
+    def new_version(self, body: bytes | None, headers: dict[str, str]) -> _Version:
+        """One that begins now. Without a body it is a delete marker."""
         self.writes += 1
-        versions = bucket.objects.setdefault(key, [])
-        name = f"v{self.writes:08}" if bucket.versioning else "null"
-        for version in versions:
-            version.gone = version.gone or version.id == name
         etag = None if body is None else f'"{_md5(body).hex()}"'
-        gone = body is None and not bucket.versioning and bucket.version(key) is None
-        versions.append(_Version(self.writes, name, _now(), body, etag, headers, gone))
-        return versions[-1]
+        return _Version(self.writes, _now(), body or b"", len(body or b""), etag, headers)
+
+    def add(self, bucket: _Bucket, key: str, version: _Version) -> _Version:
+        history = bucket.objects.set(key, bucket.history(key))
+        history.last_write = self.writes
+        history.before_last_write = history.current and replace(history.current, body=b"")
+        history.highest = max(history.highest, version.number)
+        if bucket.versioning == "Enabled":
+            version.id = f"v{version.number:08}"
+        else:
+            history.of_null = version.number
+            history.versions = [one for one in history.versions if one.id != "null"]
+        if version.etag or bucket.versioning:
+            bisect.insort(history.versions, version)
+        return version
 
     def get(self, bucket: _Bucket, request: Request) -> S3Response:
         headers, version = request.headers, bucket.version(request.key, request.query.get("versionId"))
         is_by_id = "versionId" in request.query
         if version is None:
             return _failure(404, "NoSuchVersion" if is_by_id else "NoSuchKey")
-        if version.body is None:
+        if version.etag is None:
             response = _failure(405, "MethodNotAllowed") if is_by_id else _failure(404, "NoSuchKey")
             modified = {"last-modified": _http_date(version.time)} if is_by_id else {}
             response.headers.update({**version.identity(), **modified, "x-amz-delete-marker": "true"})
@@ -294,7 +399,8 @@ class _Buckets:
         query = request.query
         told.update({name.removeprefix("response-"): query[name] for name in query if name.startswith("response-")})
         asked = re.fullmatch(r"bytes=(\d*)-(\d*)", headers.get("range", ""))
-        if not asked or not any(asked.groups()):
+        # S3 ignores a range that is reversed, like one that it cannot read.
+        if not asked or not any(asked.groups()) or (all(asked.groups()) and int(asked[2]) < int(asked[1])):
             if headers.get("x-amz-checksum-mode") == "ENABLED":
                 told.update(_picked(version.headers, _CHECKSUM_HEADERS))
             return _reply(200, told, version.body)
@@ -308,7 +414,7 @@ class _Buckets:
     def refusal(self, bucket: _Bucket, request: Request) -> S3Response | None:
         """The error if the conditions for a new object are not met."""
         current = bucket.version(request.key)
-        if "if-none-match" in request.headers and current and current.body is not None:
+        if "if-none-match" in request.headers and current and current.etag:
             return _failure(412, "PreconditionFailed")
         return _unmet(request.headers.get("if-match"), current)
 
@@ -319,7 +425,7 @@ class _Buckets:
         if "x-amz-copy-source" in headers:
             return self.copy(bucket, request.key, headers)
         kept = _picked(headers, _KEPT_HEADERS, _STORAGE_HEADERS, _CHECKSUM_HEADERS)
-        version = self.add(bucket, request.key, request.body, kept)
+        version = self.add(bucket, request.key, self.new_version(request.body, kept))
         return _reply(200, {**version.identity(), **_picked(headers, _CHECKSUM_HEADERS)})
 
     def source(self, headers: Mapping[str, str]) -> tuple[_Version | None, str]:
@@ -330,7 +436,7 @@ class _Buckets:
 
     def copy(self, bucket: _Bucket, key: str, headers: Mapping[str, str]) -> S3Response:
         source, wanted = self.source(headers)
-        if source is None or source.body is None:
+        if source is None or source.etag is None:
             return _failure(404, "NoSuchKey")
         if _status_by_conditions(headers, "x-amz-copy-source-", source) != 200:
             return _failure(412, "PreconditionFailed")
@@ -338,20 +444,24 @@ class _Buckets:
         if source is bucket.version(key) and not (wanted or replaces or storage):
             return _failure(400, "InvalidRequest")
         kept = _picked(headers if replaces else source.headers, _KEPT_HEADERS)
-        copy = self.add(bucket, key, source.body, {**kept, **_picked(source.headers, _CHECKSUM_HEADERS), **storage})
-        modified = _iso_date(copy.time)
-        return _xml(200, "CopyObjectResult", _elements(ETag=copy.etag, LastModified=modified), **copy.identity())
+        kept |= _picked(source.headers, _CHECKSUM_HEADERS) | storage
+        copy = self.add(bucket, key, self.new_version(source.body, kept))
+        text = _elements(ETag=copy.etag, LastModified=_iso_date(copy.time)) + _checksum_elements(kept)
+        return _xml(200, "CopyObjectResult", text, **copy.identity(), **source.as_origin())
 
     def delete(self, bucket: _Bucket, key: str, wanted: str | None, condition: str | None) -> S3Response:
         version = bucket.version(key, wanted)
         if unmet := _unmet(condition, version):
             return unmet
-        if wanted is not None:
-            if version:
-                version.gone = True
-            return _reply(204, {"x-amz-version-id": wanted})
-        marker = self.add(bucket, key, None, {})
-        return _reply(204, {} if marker.gone else {**marker.identity(), "x-amz-delete-marker": "true"})
+        if wanted is None:
+            version = self.add(bucket, key, self.new_version(None, {}))
+            if not bucket.versioning:
+                return _reply(204)
+        elif version:
+            bucket.history(key).versions.remove(version)
+        if version and version.etag is None:
+            return _reply(204, {"x-amz-version-id": version.id, "x-amz-delete-marker": "true"})
+        return _reply(204, {"x-amz-version-id": wanted or ""})
 
     def delete_many(self, bucket: _Bucket, body: str) -> S3Response:
         results, objects = [], re.findall(r"<Object>(.*?)</Object>", body, re.S)
@@ -360,24 +470,33 @@ class _Buckets:
         for one in objects:
             told = {name: html.unescape(text) for name, text in re.findall(r"<(\w+)>(.*?)</", one, re.S)}
             key, wanted = told.get("Key", ""), told.get("VersionId")
-            status = self.delete(bucket, key, wanted, told.get("ETag")).status
-            if status != 204:
-                code = "NoSuchKey" if status == 404 else "PreconditionFailed"
-                results.append(f"<Error>{_elements(Key=key, Code=code)}</Error>")
+            response, text = self.delete(bucket, key, wanted, told.get("ETag")), _elements(Key=key, VersionId=wanted)
+            if response.status != 204:
+                code = "NoSuchKey" if response.status == 404 else "PreconditionFailed"
+                results.append(f"<Error>{text}{_elements(Code=code, Message=code)}</Error>")
             elif "<Quiet>true" not in body:
-                results.append(f"<Deleted>{_elements(Key=key, VersionId=wanted)}</Deleted>")
+                if "x-amz-delete-marker" in response.headers:
+                    text += _elements(DeleteMarker=True, DeleteMarkerVersionId=response.headers["x-amz-version-id"])
+                results.append(f"<Deleted>{text}</Deleted>")
         return _xml(200, "DeleteResult", "".join(reversed(results) if _may("deletes reversed") else results))
 
+    def begin_upload(self, bucket: _Bucket, request: Request) -> S3Response:
+        uploads = bucket.uploads.set(request.key, bucket.uploads.get(request.key) or [])
+        name = f"u{len(uploads) + 1:08}{_md5(request.key.encode())[:4].hex()}"
+        self.writes += 1
+        uploads.append(upload := _Upload(name, self.writes, _now(), request.headers))
+        headers = {}
+        if algorithm := request.headers.get("x-amz-checksum-algorithm"):
+            headers = {"x-amz-checksum-algorithm": algorithm, "x-amz-checksum-type": upload.checksum_type or ""}
+        text = _elements(Bucket=request.bucket, Key=request.key, UploadId=name)
+        return _xml(200, "InitiateMultipartUploadResult", text, **headers)
+
     def route_upload(self, bucket: _Bucket, request: Request, operation: str | None) -> S3Response:
-        uploads = bucket.uploads.setdefault(request.key, [])
         if operation == "CreateMultipartUpload":
-            name = f"u{len(uploads) + 1:08}{_md5(request.key.encode())[:4].hex()}"
-            uploads.append(_Upload(name, _now(), request.headers))
-            text = _elements(Bucket=request.bucket, Key=request.key, UploadId=name)
-            return _xml(200, "InitiateMultipartUploadResult", text)
-        upload = next((one for one in uploads if one.id == request.query["uploadId"]), None)
+            return self.begin_upload(bucket, request)
+        upload = bucket.upload(request)
         if operation == "CompleteMultipartUpload" and upload and upload.object and _may("completes again"):
-            return self.completed(upload.object, request)
+            return self.completed(upload, upload.object, request)
         if upload is None or not upload.is_open:
             return _failure(404, "NoSuchUpload")
         if operation == "UploadPart":
@@ -386,28 +505,29 @@ class _Buckets:
             return self.complete(bucket, upload, request)
         if operation == "ListParts":
             return self.list_parts(upload, request)
-        upload.is_open = False
+        upload.close()
         return _reply(204)
 
     def upload_part(self, upload: _Upload, request: Request) -> S3Response:
         """A part replaces an earlier one with its number."""
-        headers, body = request.headers, request.body
+        headers, body, origin = request.headers, request.body, {}
         if copies := "x-amz-copy-source" in headers:
             source, _ = self.source(headers)
-            if source is None or source.body is None:
+            if source is None or source.etag is None:
                 return _failure(404, "NoSuchKey")
             if _status_by_conditions(headers, "x-amz-copy-source-", source) != 200:
                 return _failure(412, "PreconditionFailed")
-            body = source.body
+            body, origin = source.body, source.as_origin()
             if "x-amz-copy-source-range" in headers:
                 asked = re.fullmatch(r"bytes=(\d+)-(\d+)", headers["x-amz-copy-source-range"])
                 if not asked or not int(asked[1]) <= int(asked[2]) < len(body):
                     return _failure(400, "InvalidArgument")
                 body = body[int(asked[1]) : int(asked[2]) + 1]
-        part = upload.parts[int(request.query["partNumber"])] = _Part(body, f'"{_md5(body).hex()}"', _now())
+        part = _Part(body, f'"{_md5(body).hex()}"', _now(), _picked(headers, _CHECKSUM_HEADERS))
+        upload.parts[int(request.query["partNumber"])] = part
         if copies:
-            return _xml(200, "CopyPartResult", _elements(ETag=part.etag, LastModified=_iso_date(part.time)))
-        return _reply(200, {"etag": part.etag, **_picked(headers, _CHECKSUM_HEADERS)})
+            return _xml(200, "CopyPartResult", _elements(ETag=part.etag, LastModified=_iso_date(part.time)), **origin)
+        return _reply(200, {"etag": part.etag, **part.checksums})
 
     def complete(self, bucket: _Bucket, upload: _Upload, request: Request) -> S3Response:
         """A refused request leaves the upload open."""
@@ -429,52 +549,69 @@ class _Buckets:
         body = b"".join(part.body for part in parts)
         if headers.get("x-amz-mp-object-size", str(len(body))) != str(len(body)):
             return _failure(400, "InvalidRequest")
-        is_whole = (upload.headers | headers).get("x-amz-checksum-type") == "FULL_OBJECT"
+        is_whole = headers.get("x-amz-checksum-type", upload.checksum_type) == "FULL_OBJECT"
         checksums = _picked(headers, _CHECKSUM_HEADERS) if is_whole else {}
         if has_wrong_digest(checksums, body):
             return _failure(400, "BadDigest")
         if unmet := self.refusal(bucket, request):
             return unmet
         kept = _picked(upload.headers, _KEPT_HEADERS, _STORAGE_HEADERS)
-        upload.object = self.add(bucket, request.key, body, kept | checksums)
-        upload.object.etag = f'"{_md5(b"".join(_md5(part.body) for part in parts)).hex()}-{len(parts)}"'
-        upload.is_open = False
-        return self.completed(upload.object, request)
+        made = self.new_version(body, kept | checksums)
+        made.etag = f'"{_md5(b"".join(_md5(part.body) for part in parts)).hex()}-{len(parts)}"'
+        self.add_uploaded(bucket, upload, request, made)
+        upload.object = replace(made, body=b"")
+        upload.close()
+        return self.completed(upload, made, request)
 
-    def completed(self, made: _Version, request: Request) -> S3Response:
+    def add_uploaded(self, bucket: _Bucket, upload: _Upload, request: Request, made: _Version) -> None:
+        """An object dates from the start of its upload, so a write that has begun since then may stay the current one.
+
+        But a condition that is met has been checked against that write.
+        """
+        made.time = upload.time
+        is_overtaken, has_versions = bucket.history(request.key).highest > upload.number, bucket.versioning == "Enabled"
+        loses = is_overtaken and not _is_conditional_write(request) and (has_versions or _may("uploads overtaken"))
+        if loses or not is_overtaken:
+            made.number = upload.number
+        if not loses or has_versions:
+            self.add(bucket, request.key, made)
+
+    def completed(self, upload: _Upload, made: _Version, request: Request) -> S3Response:
         place = f"http://{request.host}/{request.path}"
         text = _elements(Location=place, Bucket=request.bucket, Key=request.key, ETag=made.etag)
+        text += _checksum_elements(made.headers) + _elements(ChecksumType=upload.checksum_type)
         return _xml(200, "CompleteMultipartUploadResult", text, **made.identity())
 
     def list_parts(self, upload: _Upload, request: Request) -> S3Response:
         after, asked = int(request.query.get("part-number-marker", 0)), request.query.get("max-parts")
-        rows = sorted(number for number in upload.parts if number > after)
-        page = rows[: self.limit(asked, str(after))]
-        text = _elements(Bucket=request.bucket, Key=request.key, UploadId=upload.id, PartNumberMarker=after)
-        text += _elements(NextPartNumberMarker=page[-1] if page else None, MaxParts=asked or _KEYS_MAX)
-        text += _elements(IsTruncated=0 < len(page) < len(rows))
+        page, is_cut = _page(sorted(number for number in upload.parts if number > after), self.limit(asked, str(after)))
+        text = _elements(Bucket=request.bucket, Key=request.key, UploadId=upload.id) + upload.described()
+        text += _elements(PartNumberMarker=after, NextPartNumberMarker=page[-1] if page else None)
+        text += _elements(MaxParts=asked or _KEYS_MAX, IsTruncated=is_cut)
         for number in page:
             part = upload.parts[number]
             told = _elements(PartNumber=number, LastModified=_iso_date(part.time), ETag=part.etag, Size=len(part.body))
-            text += f"<Part>{told}</Part>"
+            text += f"<Part>{told}{_checksum_elements(part.checksums)}</Part>"
         return _xml(200, "ListPartsResult", text)
 
     def list_uploads(self, bucket: _Bucket, request: Request) -> S3Response:
         query, coded = request.query, request.coded
-        prefix, after, marker = query.get("prefix", ""), query.get("key-marker", ""), query.get("upload-id-marker")
-        rows = [
+        prefix, after, marker = query.get("prefix", ""), query.get("key-marker", ""), query.get("upload-id-marker", "")
+        rows = (
             (key, one)
-            for key in sorted(bucket.uploads)
-            for one in bucket.uploads[key]
-            if key.startswith(prefix) and one.is_open and (key > after or (key == after and marker and one.id > marker))
-        ]
-        page = rows[: self.limit(query.get("max-uploads"), after)]
-        text = _elements(Bucket=request.bucket, Prefix=coded(prefix), MaxUploads=query.get("max-uploads", _KEYS_MAX))
-        text += _elements(EncodingType=query.get("encoding-type"), IsTruncated=0 < len(page) < len(rows))
-        if 0 < len(page) < len(rows):
+            for key, uploads in bucket.uploads.under(prefix, after)
+            for one in uploads
+            if one.is_open and (key > after or (marker and one.id > marker))
+        )
+        page, is_cut = _page(rows, self.limit(query.get("max-uploads"), after))
+        text = _elements(Bucket=request.bucket, Prefix=coded(prefix), KeyMarker=coded(after), UploadIdMarker=marker)
+        text += _elements(MaxUploads=query.get("max-uploads", _KEYS_MAX))
+        text += _elements(EncodingType=query.get("encoding-type"), IsTruncated=is_cut)
+        if is_cut:
             text += _elements(NextKeyMarker=coded(page[-1][0]), NextUploadIdMarker=page[-1][1].id)
         for key, one in page:
-            text += f"<Upload>{_elements(Key=coded(key), UploadId=one.id, Initiated=_iso_date(one.time))}</Upload>"
+            named = _elements(Key=coded(key), UploadId=one.id, Initiated=_iso_date(one.time))
+            text += f"<Upload>{named}{one.described()}</Upload>"
         return _xml(200, "ListMultipartUploadsResult", text)
 
     def may_in_listing(self, name: str) -> bool:
@@ -488,40 +625,39 @@ class _Buckets:
             size = _drawn(f"page after {after}", (size, 1, size + 1))
         return min(int(asked or _KEYS_MAX), _KEYS_MAX, size)
 
-    def listing(self, bucket: _Bucket, request: Request) -> tuple[list[str], str]:
-        """The keys under the prefix, and the settings that a listing repeats."""
-        prefix, asked = request.query.get("prefix", ""), int(request.query.get("max-keys", 1000))
-        head = _elements(MaxKeys=asked, EncodingType=request.query.get("encoding-type"))
-        return sorted(key for key in bucket.objects if key.startswith(prefix)), head
+    def listing_head(self, request: Request) -> str:
+        """The settings that a listing repeats."""
+        return _elements(MaxKeys=int(request.query.get("max-keys", 1000)), EncodingType=request.query.get("encoding-type"))
 
     def list_objects(self, bucket: _Bucket, request: Request, is_stale: bool) -> S3Response:
         """A stale listing lacks the last write under its prefix."""
-        keys, head = self.listing(bucket, request)
         query, coded = request.query, request.coded
         prefix, delimiter, token = query.get("prefix", ""), query.get("delimiter"), query.get("continuation-token")
         has_odd_tokens = self.may_in_listing("tokens")
         after = _key_of(token, has_odd_tokens) if token else query.get("start-after", query.get("marker", ""))
         if after is None:
             return _failure(400, "InvalidArgument")
-        last_write = max((bucket.objects[key][-1].number for key in keys if is_stale), default=0)
-        rows: dict[str, _Version | None] = {}  # a common prefix has no version
-        for key in keys:
-            versions = [None, *bucket.objects[key]]
-            version = versions[-2] if bucket.objects[key][-1].number == last_write else bucket.version(key)
-            cut = key.find(delimiter, len(prefix)) if delimiter else -1
-            row = key if cut < 0 else key[: cut + len(delimiter or "")]
-            if version and version.body is not None and row > after:
-                rows[row] = version if cut < 0 else None
-        page = list(rows.items())[: self.limit(query.get("max-keys"), after)]
-        last = page[-1][0] if 0 < len(page) < len(rows) else None
+        unseen = max((one.last_write for _, one in bucket.objects.under(prefix)), default=0) if is_stale else 0
+        deleted: list[str] = []  # the keys before the first row
+
+        def rows(previous: str) -> Iterator[tuple[str, _Version | None]]:
+            """A common prefix has no version."""
+            for key, history in bucket.objects.under(prefix, previous):
+                version = history.before_last_write if history.last_write == unseen else history.current
+                cut = key.find(delimiter, len(prefix)) if delimiter else -1
+                row = key if cut < 0 else key[: cut + len(delimiter or "")]
+                if row > previous and version and version.etag:
+                    yield (previous := row), version if cut < 0 else None
+                elif row > previous == after and cut < 0:
+                    deleted.append(key)
+
+        page, is_cut = _page(rows(after), self.limit(query.get("max-keys"), after))
+        last = page[-1][0] if is_cut else None
         has_tokens = query.get("list-type") == "2"
-        if has_tokens and rows and self.may_in_listing("empty pages"):
-            # S3 may spend a whole page on keys that were deleted.
-            for key in (key for key in keys if after < key < next(iter(rows))):
-                version = bucket.version(key)
-                if (not version or version.body is None) and not (delimiter and delimiter in key[len(prefix) :]):
-                    page, last = [], key
-        text = _elements(Name=request.bucket, Prefix=coded(prefix), Delimiter=coded(delimiter or None)) + head
+        if has_tokens and page and deleted and self.may_in_listing("empty pages"):
+            page, last = [], deleted[-1]  # S3 may spend a whole page on keys that were deleted
+        text = _elements(Name=request.bucket, Prefix=coded(prefix), Delimiter=coded(delimiter or None))
+        text += self.listing_head(request)
         text += _elements(IsTruncated=last is not None)
         if has_tokens:
             following = last and _token_of(last, has_odd_tokens)
@@ -537,23 +673,25 @@ class _Buckets:
         return _xml(200, "ListBucketResult", text)
 
     def list_versions(self, bucket: _Bucket, request: Request) -> S3Response:
-        keys, head = self.listing(bucket, request)
-        after, wanted = request.query.get("key-marker", ""), request.query.get("version-id-marker")
-        marker = max((one.number for one in bucket.objects.get(after, ()) if one.id == wanted), default=0)
-        rows = [
-            (key, version, age)
-            for key in keys
-            for age, version in enumerate(one for one in reversed(bucket.objects[key]) if not one.gone)
-            if key > after or (key == after and version.number < marker)
-        ]
-        page = rows[: self.limit(request.query.get("max-keys"), after)]
-        text = _elements(Name=request.bucket, Prefix=request.coded(request.query.get("prefix", ""))) + head
-        text += _elements(IsTruncated=0 < len(page) < len(rows))
-        if 0 < len(page) < len(rows):
-            text += _elements(NextKeyMarker=request.coded(page[-1][0]), NextVersionIdMarker=page[-1][1].id)
-        for key, version, age in page:
-            tag = "DeleteMarker" if version.body is None else "Version"
-            named = _elements(Key=request.coded(key), VersionId=version.id, IsLatest=age == 0)
+        query, coded = request.query, request.coded
+        prefix, after, marker = query.get("prefix", ""), query.get("key-marker", ""), query.get("version-id-marker", "")
+
+        def rows() -> Iterator[tuple[str, _Version, bool]]:
+            for key, history in bucket.objects.under(prefix, after):
+                # The version that the marker names may have been deleted since.
+                named = history.of_null if marker == "null" else int(marker[1:]) if marker[1:].isdecimal() else 0
+                versions = history.versions
+                count = len(versions) if key > after else bisect.bisect_left(versions, _Version(named, 0, b"", 0, None, {}))
+                yield from ((key, versions[place], place == len(versions) - 1) for place in reversed(range(count)))
+
+        page, is_cut = _page(rows(), self.limit(query.get("max-keys"), after))
+        text = _elements(Name=request.bucket, Prefix=coded(prefix), KeyMarker=coded(after), VersionIdMarker=marker)
+        text += self.listing_head(request) + _elements(IsTruncated=is_cut)
+        if is_cut:
+            text += _elements(NextKeyMarker=coded(page[-1][0]), NextVersionIdMarker=page[-1][1].id)
+        for key, version, is_latest in page:
+            tag = "Version" if version.etag else "DeleteMarker"
+            named = _elements(Key=coded(key), VersionId=version.id, IsLatest=is_latest)
             text += f"<{tag}>{named}{version.described()}</{tag}>"
         return _xml(200, "ListVersionsResult", text)
 
@@ -679,7 +817,7 @@ class SimulatedS3:
                 is_long = "x-amz-copy-source" in request.headers or operation_of(request) == "CompleteMultipartUpload"
                 return _failure(200 if is_long and _may("errors with 200") else 503, "SlowDown")
             if fault == "conflict":
-                return _failure(409, "ConditionalRequestConflict" if conditions else "OperationAborted")
+                return self._buckets.conflicted(request)
             if fault == "duplicate":
                 self._buckets.answer(request)
             response = self._buckets.answer(request, fault == "stale-list")

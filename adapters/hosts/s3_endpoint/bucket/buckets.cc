@@ -24,7 +24,6 @@ constexpr std::string_view kKeptHeaders =
     "x-amz-meta-* content-type content-language content-disposition content-encoding "
     "cache-control expires";
 constexpr std::string_view kStorageHeaders = "x-amz-storage-class x-amz-server-side-encryption*";
-constexpr std::string_view kChecksumHeaders = "x-amz-checksum-crc* x-amz-checksum-sha*";
 
 Fields properties_in(const Fields& headers) {
   return headers.picked(kKeptHeaders).with(headers.picked(kStorageHeaders));
@@ -89,7 +88,8 @@ struct ByteRange {
 Response content_of(const Version& version, const Request& request, Fields headers) {
   const std::string& body = *version.body;
   const ByteRange range(request.headers.text("range"));
-  if (!range.first && !range.last) {
+  // S3 ignores a range that is reversed, like one that it cannot read.
+  if (range.first ? range.last && *range.last < *range.first : !range.last) {
     if (request.headers.text("x-amz-checksum-mode") == "ENABLED")
       headers = headers.with(version.headers.picked(kChecksumHeaders));
     return {200, std::move(headers), body};
@@ -98,7 +98,7 @@ Response content_of(const Version& version, const Request& request, Fields heade
       body.size() - std::min<std::uint64_t>(range.last.value_or(0), body.size()));
   const std::uint64_t last = std::min<std::uint64_t>(
       range.first ? range.last.value_or(UINT64_MAX) : UINT64_MAX, body.size() - 1);
-  if (first >= body.size() || first > last) return error_response(416, "InvalidRange");
+  if (first >= body.size()) return error_response(416, "InvalidRange");
   headers["content-range"] = fmt::format("bytes {}-{}/{}", first, last, body.size());
   return {206, std::move(headers), body.substr(first, last - first + 1)};
 }
@@ -108,7 +108,7 @@ Response get(const Bucket& bucket, const Request& request) {
   const Version* const version = bucket.find(request.key, id);
   if (version == nullptr) return error_response(404, id ? "NoSuchVersion" : "NoSuchKey");
   const Fields named = version->identity().with({{"last-modified", http_date(version->time)}});
-  if (version->body == nullptr) {
+  if (version->is_marker()) {
     Response error =
         id ? error_response(405, "MethodNotAllowed") : error_response(404, "NoSuchKey");
     error.headers = error.headers.with(id ? named : version->identity());
@@ -140,12 +140,27 @@ std::vector<Fields> records_in(const std::string& xml, const char* name) {
   return records;
 }
 
-Response completed(const Version& object, const Request& request) {
+Fields origin_of_copy(const Version& source) {
+  return source.id == "null" ? Fields() : Fields{{"x-amz-copy-source-version-id", source.id}};
+}
+
+Upload* upload_of(Bucket& bucket, const Request& request) {
+  const auto uploads = bucket.uploads.find(request.key);
+  if (uploads == bucket.uploads.end()) return nullptr;
+  const auto found =
+      std::ranges::find(uploads->second, request.query.text("uploadId"), &Upload::id);
+  return found == uploads->second.end() ? nullptr : &*found;
+}
+
+Response completed(const Upload& upload, const Request& request) {
+  const Version& object = upload.object.value();
   const std::string place = fmt::format("http://{}/{}/{}", request.headers.text("host"),
                                         request.bucket, url_encoded(request.key));
   return xml_response("CompleteMultipartUploadResult",
                       element("Location", place) + element("Bucket", request.bucket) +
-                          element("Key", request.key) + element("ETag", object.etag),
+                          element("Key", request.key) + element("ETag", object.etag) +
+                          checksum_elements(object.headers) +
+                          element_if_any("ChecksumType", upload.checksum_type()),
                       object.identity());
 }
 
@@ -156,8 +171,9 @@ Liberties::Liberties(std::uint64_t seed) {
   // Short pages multiply the requests of a real library, so most runs have none.
   constexpr std::array<std::size_t, 4> kShortPages{1, 2, 3, 7};
   if (random() % 4 == 0) page_size = kShortPages.at(random() % kShortPages.size());
-  for (bool* const liberty : {&has_empty_pages, &has_odd_tokens, &omits_next_marker,
-                              &reverses_deletes, &completes_again, &has_errors_with_200})
+  for (bool* const liberty :
+       {&has_empty_pages, &has_odd_tokens, &omits_next_marker, &reverses_deletes, &completes_again,
+        &has_errors_with_200, &lets_uploads_be_overtaken})
     *liberty = random() % 2 == 0;
 }
 
@@ -168,18 +184,32 @@ Fields Version::identity() const {
   return names;
 }
 
+Version Version::without_body() const {
+  Version description = *this;
+  description.body = nullptr;
+  return description;
+}
+
+std::string Upload::checksum_type() const {
+  const std::string algorithm = lower_case(headers.text("x-amz-checksum-algorithm"));
+  const char* const usual = algorithm.empty()          ? ""
+                            : algorithm == "crc64nvme" ? "FULL_OBJECT"
+                                                       : "COMPOSITE";
+  return headers.given("x-amz-checksum-type").value_or(usual);
+}
+
 const Version* Bucket::find(const std::string& key, const std::optional<std::string>& id) const {
-  const auto versions = objects.find(key);
-  if (versions == objects.end()) return nullptr;
-  const auto found =
-      std::find_if(versions->second.rbegin(), versions->second.rend(),
-                   [&](const Version& one) { return !one.is_gone && (!id || one.id == *id); });
-  return found == versions->second.rend() ? nullptr : &*found;
+  const auto history = objects.find(key);
+  if (history == objects.end()) return nullptr;
+  if (!id) return history->second.current();
+  const std::vector<Version>& versions = history->second.versions;
+  const auto found = std::ranges::find(versions, *id, &Version::id);
+  return found == versions.end() ? nullptr : &*found;
 }
 
 const Version* Bucket::object(const std::string& key, const std::optional<std::string>& id) const {
   const Version* const version = find(key, id);
-  return version == nullptr || version->body == nullptr ? nullptr : version;
+  return version == nullptr || version->is_marker() ? nullptr : version;
 }
 
 Response Buckets::answer(const Request& request, std::int64_t now, bool is_stale) {
@@ -216,14 +246,14 @@ Response Buckets::answer(const Request& request, std::int64_t now, bool is_stale
     case Operation::kGetBucketLocation:
       return xml_response("LocationConstraint", "");  // which stands for us-east-1
     case Operation::kGetBucketVersioning:
-      return xml_response("VersioningConfiguration",
-                          element_if_any("Status", bucket.has_versions ? "Enabled" : ""));
+      return xml_response("VersioningConfiguration", element_if_any("Status", bucket.versioning));
     case Operation::kPutBucketVersioning:
-      bucket.has_versions = request.body.contains("<Status>Enabled");
+      bucket.versioning = request.body.contains("<Status>Enabled") ? "Enabled" : "Suspended";
       break;
     case Operation::kCreateBucket:
+      return {200, {{"location", '/' + request.bucket}}};
     case Operation::kHeadBucket:
-      break;
+      return {200, {{"x-amz-bucket-region", "us-east-1"}}};
   }
   return {};
 }
@@ -235,23 +265,45 @@ Response Buckets::throttled(const Request& request) const {
   return error_response(is_long && liberties_.has_errors_with_200 ? 200 : 503, "SlowDown");
 }
 
-Version& Buckets::add(Bucket& bucket, const std::string& key,
-                      std::shared_ptr<const std::string> body, Fields headers) {
-  ++writes_;
-  const std::string id = bucket.has_versions ? fmt::format("v{:08}", writes_) : "null";
-  std::vector<Version>& versions = bucket.objects[key];
-  for (Version& old : versions) old.is_gone = old.is_gone || old.id == id;
-  const bool is_gone = body == nullptr && !bucket.has_versions && bucket.find(key) == nullptr;
-  std::string etag = body == nullptr ? "" : etag_of(*body);
-  return versions.emplace_back(
-      Version{writes_, id, now_, std::move(body), std::move(etag), std::move(headers), is_gone});
+Response Buckets::conflicted(const Request& request) {
+  if (!request.is_conditional_write()) return error_response(409, "OperationAborted");
+  if (Upload* const upload = upload_of(buckets_[request.bucket], request)) upload->close();
+  return error_response(409, "ConditionalRequestConflict");
+}
+
+Version Buckets::new_version(std::shared_ptr<const std::string> body, Fields headers) {
+  Version version{
+      .number = ++writes_, .time = now_, .body = std::move(body), .headers = std::move(headers)};
+  if (version.body == nullptr) return version;
+  version.size = version.body->size();
+  version.etag = etag_of(*version.body);
+  return version;
+}
+
+Version Buckets::add(Bucket& bucket, const std::string& key, Version version) {
+  KeyHistory& history = bucket.objects[key];
+  history.last_write = writes_;
+  history.before_last_write.reset();
+  if (const Version* const old = history.current()) history.before_last_write = old->without_body();
+  history.highest = std::max(history.highest, version.number);
+  version.id = bucket.versioning == "Enabled" ? fmt::format("v{:08}", version.number) : "null";
+  std::vector<Version>& versions = history.versions;
+  if (version.id == "null") {
+    history.of_null = version.number;
+    std::erase_if(versions, [](const Version& one) { return one.id == "null"; });
+  }
+  if (!version.is_marker() || !bucket.versioning.empty())
+    versions.insert(std::ranges::upper_bound(versions, version.number, {}, &Version::number),
+                    version);
+  return version;
 }
 
 Response Buckets::put(Bucket& bucket, const Request& request) {
   if (auto error = refusal(bucket, request)) return *std::move(error);
   const Fields checksums = request.headers.picked(kChecksumHeaders);
-  const Version& made = add(bucket, request.key, shared_body(request.body),
-                            properties_in(request.headers).with(checksums));
+  const Version made =
+      add(bucket, request.key,
+          new_version(shared_body(request.body), properties_in(request.headers).with(checksums)));
   return {200, made.identity().with(checksums)};
 }
 
@@ -283,25 +335,31 @@ Response Buckets::copy(Bucket& bucket, const Request& request) {
       !headers.text("x-amz-copy-source").contains("?versionId="))
     return error_response(400, "InvalidRequest");
   const Fields kept = (replaces ? headers : source->headers).picked(kKeptHeaders);
-  const Version& made = add(bucket, request.key, source->body,
-                            kept.with(source->headers.picked(kChecksumHeaders)).with(storage));
+  const Fields origin = origin_of_copy(*source);
+  const Version made = add(
+      bucket, request.key,
+      new_version(source->body, kept.with(source->headers.picked(kChecksumHeaders)).with(storage)));
   return xml_response("CopyObjectResult",
-                      element("ETag", made.etag) + element("LastModified", iso_date(made.time)),
-                      made.identity());
+                      element("ETag", made.etag) + element("LastModified", iso_date(made.time)) +
+                          checksum_elements(made.headers),
+                      made.identity().with(origin));
 }
 
 Response Buckets::remove(Bucket& bucket, const std::string& key,
                          const std::optional<std::string>& id, const std::string& condition) {
   if (auto error = unmet(condition, bucket.object(key, id))) return *std::move(error);
+  const auto of_marker = [](const std::string& own) {
+    return Response{204, {{"x-amz-version-id", own}, {"x-amz-delete-marker", "true"}}};
+  };
   if (!id) {
-    const Version& marker = add(bucket, key, nullptr, {});
-    if (marker.is_gone) return {204};
-    return {204, marker.identity().with({{"x-amz-delete-marker", "true"}})};
+    const Version marker = add(bucket, key, new_version(nullptr, {}));
+    return bucket.versioning.empty() ? Response{204} : of_marker(marker.id);
   }
-  if (bucket.objects.contains(key)) {
-    for (Version& one : bucket.objects[key]) one.is_gone = one.is_gone || one.id == *id;
-  }
-  return {204, {{"x-amz-version-id", *id}}};
+  const Version* const version = bucket.find(key, id);
+  const bool is_marker = version != nullptr && version->is_marker();
+  if (version != nullptr)
+    std::erase_if(bucket.objects[key].versions, [&](const Version& one) { return one.id == *id; });
+  return is_marker ? of_marker(*id) : Response{204, {{"x-amz-version-id", *id}}};
 }
 
 Response Buckets::remove_many(Bucket& bucket, const Request& request) {
@@ -310,54 +368,60 @@ Response Buckets::remove_many(Bucket& bucket, const Request& request) {
   const bool is_quiet = request.body.contains("<Quiet>true");
   std::string results;
   for (const Fields& one : objects) {
-    const std::string key = one.text("Key");
-    const int status = remove(bucket, key, one.given("VersionId"), one.text("ETag")).status;
-    if (status == 204 && is_quiet) continue;
-    const std::string result =
-        status == 204
-            ? group("Deleted",
-                    element("Key", key) + element_if_any("VersionId", one.text("VersionId")))
-            : group("Error",
-                    element("Key", key) +
-                        element("Code", status == 404 ? "NoSuchKey" : "PreconditionFailed"));
+    const Response response =
+        remove(bucket, one.text("Key"), one.given("VersionId"), one.text("ETag"));
+    if (response.status == 204 && is_quiet) continue;
+    std::string fields =
+        element("Key", one.text("Key")) + element_if_any("VersionId", one.text("VersionId"));
+    if (response.status != 204) {
+      const char* const code = response.status == 404 ? "NoSuchKey" : "PreconditionFailed";
+      fields += element("Code", code) + element("Message", code);
+    } else if (response.headers.contains("x-amz-delete-marker")) {
+      fields += element("DeleteMarker", "true") +
+                element("DeleteMarkerVersionId", response.headers.text("x-amz-version-id"));
+    }
+    const std::string result = group(response.status == 204 ? "Deleted" : "Error", fields);
     results.insert(liberties_.reverses_deletes ? 0 : results.size(), result);
   }
   return xml_response("DeleteResult", results);
 }
 
-Response Buckets::begin_upload(Bucket& bucket, const Request& request) const {
+Response Buckets::begin_upload(Bucket& bucket, const Request& request) {
   std::vector<Upload>& uploads = bucket.uploads[request.key];
   const std::string id =
       fmt::format("u{:08}{}", uploads.size() + 1, hex(md5(request.key)).substr(0, 8));
-  uploads.push_back({id, now_, request.headers});
+  uploads.push_back({id, ++writes_, now_, request.headers});
+  Fields headers = request.headers.picked("x-amz-checksum-algorithm");
+  if (!headers.empty()) headers["x-amz-checksum-type"] = uploads.back().checksum_type();
   return xml_response(
       "InitiateMultipartUploadResult",
-      element("Bucket", request.bucket) + element("Key", request.key) + element("UploadId", id));
+      element("Bucket", request.bucket) + element("Key", request.key) + element("UploadId", id),
+      headers);
 }
 
 Response Buckets::answer_of_upload(Bucket& bucket, const Request& request) {
-  std::vector<Upload>& uploads = bucket.uploads[request.key];
-  const auto upload = std::ranges::find(uploads, request.query.text("uploadId"), &Upload::id);
-  if (upload == uploads.end()) return error_response(404, "NoSuchUpload");
+  Upload* const upload = upload_of(bucket, request);
+  if (upload == nullptr) return error_response(404, "NoSuchUpload");
   const std::optional<Operation> operation = operation_of(request);
   const bool completes = operation == Operation::kCompleteMultipartUpload;
-  if (completes && upload->object && liberties_.completes_again)
-    return completed(*upload->object, request);
+  if (completes && upload->object && liberties_.completes_again) return completed(*upload, request);
   if (!upload->is_open) return error_response(404, "NoSuchUpload");
   if (completes) return complete(bucket, *upload, request);
   if (operation == Operation::kUploadPart) return add_part(*upload, request);
   if (operation == Operation::kListParts) return list_parts(*upload, request, liberties_);
-  upload->is_open = false;
+  upload->close();
   return {204};
 }
 
 Response Buckets::add_part(Upload& upload, const Request& request) {
   std::string body = request.body;
+  Fields origin;
   if (request.copies()) {
     Response error;
     const Version* const source = source_of(request, error);
     if (source == nullptr) return error;
     body = *source->body;
+    origin = origin_of_copy(*source);
     if (const auto header = request.headers.given("x-amz-copy-source-range")) {
       const ByteRange range(*header);
       if (!range.first || !range.last || *range.first > *range.last || *range.last >= body.size())
@@ -366,12 +430,12 @@ Response Buckets::add_part(Upload& upload, const Request& request) {
     }
   }
   const std::string etag = etag_of(body);
+  const Fields checksums = request.headers.picked(kChecksumHeaders);
   upload.parts[whole_number(request.query.text("partNumber")).value()] = {
-      .time = now_, .body = shared_body(std::move(body)), .etag = etag};
-  if (!request.copies())
-    return {200, request.headers.picked(kChecksumHeaders).with({{"etag", etag}})};
+      .time = now_, .body = shared_body(std::move(body)), .etag = etag, .headers = checksums};
+  if (!request.copies()) return {200, checksums.with({{"etag", etag}})};
   return xml_response("CopyPartResult",
-                      element("ETag", etag) + element("LastModified", iso_date(now_)));
+                      element("ETag", etag) + element("LastModified", iso_date(now_)), origin);
 }
 
 // A refused request leaves the upload open.
@@ -403,16 +467,32 @@ Response Buckets::complete(Bucket& bucket, Upload& upload, const Request& reques
   if (const auto size = headers.given("x-amz-mp-object-size");
       size && whole_number(*size) != body.size())
     return error_response(400, "InvalidRequest");
-  const bool is_whole = upload.headers.with(headers).text("x-amz-checksum-type") == "FULL_OBJECT";
+  const bool is_whole =
+      headers.given("x-amz-checksum-type").value_or(upload.checksum_type()) == "FULL_OBJECT";
   const Fields checksums = is_whole ? headers.picked(kChecksumHeaders) : Fields();
   if (has_wrong_digest(checksums, body)) return error_response(400, "BadDigest");
   if (auto error = refusal(bucket, request)) return *std::move(error);
-  Version& made = add(bucket, request.key, shared_body(std::move(body)),
-                      properties_in(upload.headers).with(checksums));
+  Version made =
+      new_version(shared_body(std::move(body)), properties_in(upload.headers).with(checksums));
   made.etag = fmt::format("\"{}-{}\"", hex(md5(digests)), named.size());
-  upload.object = made;
-  upload.is_open = false;
-  return completed(made, request);
+  upload.object = add_uploaded(bucket, upload, request, std::move(made)).without_body();
+  upload.close();
+  return completed(upload, request);
+}
+
+// An object dates from the start of its upload, so a write that has begun since then may stay the
+// current one. But a condition that is met has been checked against that write.
+Version Buckets::add_uploaded(Bucket& bucket, const Upload& upload, const Request& request,
+                              Version object) {
+  object.time = upload.time;
+  const bool is_overtaken = bucket.objects[request.key].highest > upload.number;
+  const bool has_versions = bucket.versioning == "Enabled";
+  const bool loses = is_overtaken && !request.is_conditional_write() &&
+                     (has_versions || liberties_.lets_uploads_be_overtaken);
+  if (loses || !is_overtaken) object.number = upload.number;
+  if (!loses || has_versions) return add(bucket, request.key, std::move(object));
+  object.id = "null";
+  return object;
 }
 
 }  // namespace causalcheck::s3

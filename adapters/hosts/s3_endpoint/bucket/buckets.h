@@ -25,33 +25,59 @@ struct Liberties {
   bool reverses_deletes = false;
   bool completes_again = false;
   bool has_errors_with_200 = false;
+  bool lets_uploads_be_overtaken = false;  // also without versions
 };
 
 struct Version {
-  std::uint64_t number = 0;  // among all writes
+  std::uint64_t number = 0;  // of the request that has begun it; the highest is the current one
   std::string id{};
   std::int64_t time = 0;
-  std::shared_ptr<const std::string> body{};  // null for a delete marker
-  std::string etag{};
+  std::shared_ptr<const std::string> body{};  // null once only its description is needed
+  std::size_t size = 0;
+  std::string etag{};  // empty for a delete marker
   Fields headers{};
-  bool is_gone = false;  // replaced or deleted; a stale listing may still show it
 
+  [[nodiscard]] bool is_marker() const { return etag.empty(); }
   /// The headers that name it.
   [[nodiscard]] Fields identity() const;
+  [[nodiscard]] Version without_body() const;
+};
+
+/// What has been written to one key. It stays after a delete.
+struct KeyHistory {
+  std::vector<Version> versions{};  // those that exist, by number
+  // These numbers outlast their versions.
+  std::uint64_t highest = 0;
+  std::uint64_t of_null = 0;  // of the last version with the id "null"
+  // For stale listings.
+  std::uint64_t last_write = 0;
+  std::optional<Version> before_last_write{};
+
+  [[nodiscard]] const Version* current() const {
+    return versions.empty() ? nullptr : &versions.back();
+  }
 };
 
 struct Upload {
   std::string id{};
+  std::uint64_t number = 0;  // the object gets this and the time
   std::int64_t time = 0;
   Fields headers{};
   std::map<std::uint64_t, Version> parts{};
   bool is_open = true;
   std::optional<Version> object{};  // what it was completed as
+
+  void close() {
+    is_open = false;
+    parts.clear();
+  }
+  /// Empty unless it has asked for checksums.
+  [[nodiscard]] std::string checksum_type() const;
 };
 
 struct Bucket {
-  bool has_versions = false;
-  std::map<std::string, std::vector<Version>> objects{};  // the oldest first
+  std::string versioning{};  // "Enabled", "Suspended" or empty
+  std::map<std::string, KeyHistory> objects{};
   std::map<std::string, std::vector<Upload>> uploads{};
 
   /// The newest version, or the one with this id. Null if there is none.
@@ -74,10 +100,15 @@ class Buckets {
   [[nodiscard]] Response answer(const Request& request, std::int64_t now, bool is_stale = false);
   /// The response to a request that has no effect, because the client is to slow down.
   [[nodiscard]] Response throttled(const Request& request) const;
+  /// The response to a request that has met a rival. It ends the upload of a conditional
+  /// completion.
+  [[nodiscard]] Response conflicted(const Request& request);
 
  private:
-  Version& add(Bucket& bucket, const std::string& key, std::shared_ptr<const std::string> body,
-               Fields headers);
+  /// A version that begins now. Without a body it is a delete marker.
+  [[nodiscard]] Version new_version(std::shared_ptr<const std::string> body, Fields headers);
+  /// Returns `version` with its id.
+  Version add(Bucket& bucket, const std::string& key, Version version);
   /// What `request` copies, or else null and an `error`.
   [[nodiscard]] const Version* source_of(const Request& request, Response& error);
   [[nodiscard]] Response put(Bucket& bucket, const Request& request);
@@ -85,10 +116,12 @@ class Buckets {
   [[nodiscard]] Response remove(Bucket& bucket, const std::string& key,
                                 const std::optional<std::string>& id, const std::string& condition);
   [[nodiscard]] Response remove_many(Bucket& bucket, const Request& request);
-  [[nodiscard]] Response begin_upload(Bucket& bucket, const Request& request) const;
+  [[nodiscard]] Response begin_upload(Bucket& bucket, const Request& request);
   [[nodiscard]] Response answer_of_upload(Bucket& bucket, const Request& request);
   [[nodiscard]] Response add_part(Upload& upload, const Request& request);
   [[nodiscard]] Response complete(Bucket& bucket, Upload& upload, const Request& request);
+  [[nodiscard]] Version add_uploaded(Bucket& bucket, const Upload& upload, const Request& request,
+                                     Version object);
 
   Liberties liberties_{};
   std::map<std::string, Bucket> buckets_{};

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <boost/crc.hpp>
+#include <cctype>
 #include <stdexcept>
 #include <utility>
 
@@ -56,6 +57,17 @@ std::string hex(std::string_view bytes) {
   std::string text;
   for (const char byte : bytes) text += fmt::format("{:02x}", static_cast<unsigned char>(byte));
   return text;
+}
+
+std::string checksum_elements(const Fields& headers) {
+  std::string xml;
+  for (const auto& [header, value] : headers.picked(kChecksumHeaders)) {
+    std::string name = "Checksum";
+    for (const char c : header.substr(header.rfind('-') + 1))
+      name += static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+    xml += element(name, value);
+  }
+  return xml;
 }
 
 bool has_wrong_digest(const Fields& headers, std::string_view body) {

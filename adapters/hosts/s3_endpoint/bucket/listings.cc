@@ -1,11 +1,11 @@
 #include "adapters/hosts/s3_endpoint/bucket/listings.h"
 
 #include <algorithm>
-#include <iterator>
 #include <string_view>
 #include <utility>
 
 #include "adapters/hosts/s3_endpoint/bucket/digests.h"
+#include "adapters/hosts/s3_endpoint/bucket/text_pieces.h"
 
 namespace causalcheck::s3 {
 namespace {
@@ -40,6 +40,8 @@ class Page {
 
   [[nodiscard]] std::uint64_t asked() const { return asked_; }
   [[nodiscard]] bool is_truncated() const { return is_truncated_; }
+  /// Whether further rows would change nothing.
+  [[nodiscard]] bool is_full() const { return is_truncated_ || size_ == 0; }
   [[nodiscard]] const std::vector<Row>& rows() const { return rows_; }
   /// The row after which the next page begins. It is empty if there is no next page.
   [[nodiscard]] Row end() const { return is_truncated_ ? rows_.back() : Row(); }
@@ -68,16 +70,24 @@ class Page {
 
 std::string described(const Version& version) {
   std::string xml = element("LastModified", iso_date(version.time));
-  if (version.body == nullptr) return xml;
-  return xml + element("ETag", version.etag) + element("Size", version.body->size()) +
+  if (version.is_marker()) return xml;
+  return xml + element("ETag", version.etag) + element("Size", version.size) +
          element("StorageClass", version.headers.given("x-amz-storage-class").value_or("STANDARD"));
 }
 
-/// Calls `visit` with each key that begins with `prefix`, and with what `all` has for it.
+std::string described(const Upload& upload) {
+  return element("StorageClass", upload.headers.given("x-amz-storage-class").value_or("STANDARD")) +
+         element_if_any("ChecksumAlgorithm", upload.headers.text("x-amz-checksum-algorithm")) +
+         element_if_any("ChecksumType", upload.checksum_type());
+}
+
+/// Calls `visit` with each key from `first` on that begins with `prefix`, and with what `all` has
+/// for it, until `page` is full.
 template <class Map, class Visit>
-void for_each_under(const Map& all, const std::string& prefix, Visit visit) {
-  for (auto one = all.lower_bound(prefix); one != all.end() && one->first.starts_with(prefix);
-       ++one)
+void fill(const Page& page, const Map& all, const std::string& prefix, const std::string& first,
+          Visit visit) {
+  for (auto one = all.lower_bound(std::max(prefix, first));
+       one != all.end() && one->first.starts_with(prefix) && !page.is_full(); ++one)
     visit(one->first, one->second);
 }
 
@@ -101,30 +111,32 @@ std::string add_objects(const Bucket& bucket, const Fields& query, const std::st
   const std::string prefix = query.text("prefix");
   const std::string delimiter = query.text("delimiter");
   std::uint64_t unseen = 0;
-  for_each_under(bucket.objects, prefix, [&](const std::string&, const std::vector<Version>& all) {
-    if (is_stale) unseen = std::max(unseen, all.back().number);
-  });
+  if (is_stale) {
+    fill(page, bucket.objects, prefix, "", [&](const std::string&, const KeyHistory& history) {
+      unseen = std::max(unseen, history.last_write);
+    });
+  }
   std::string last = after;
   std::string deleted;
-  for_each_under(
-      bucket.objects, prefix, [&](const std::string& key, const std::vector<Version>& all) {
-        const Version* version = bucket.find(key);
-        if (all.back().number == unseen) version = all.size() == 1 ? nullptr : &all[all.size() - 2];
-        const std::size_t cut = delimiter.empty() ? key.npos : key.find(delimiter, prefix.size());
-        const bool is_prefix = cut != key.npos;
-        const std::string name = is_prefix ? key.substr(0, cut + delimiter.size()) : key;
-        if (name <= last) return;
-        if (version == nullptr || version->body == nullptr) {
-          if (page.rows().empty() && !is_prefix) deleted = key;
-          return;
-        }
-        last = name;
-        page.add({.key = name,
-                  .xml = is_prefix ? group("CommonPrefixes", element("Prefix", page.coded(name)))
-                                   : group("Contents",
-                                           element("Key", page.coded(key)) + described(*version)),
-                  .is_prefix = is_prefix});
-      });
+  fill(page, bucket.objects, prefix, after, [&](const std::string& key, const KeyHistory& history) {
+    const Version* version = history.current();
+    if (history.last_write == unseen)
+      version = history.before_last_write ? &*history.before_last_write : nullptr;
+    const std::size_t cut = delimiter.empty() ? key.npos : key.find(delimiter, prefix.size());
+    const bool is_prefix = cut != key.npos;
+    const std::string name = is_prefix ? key.substr(0, cut + delimiter.size()) : key;
+    if (name <= last) return;
+    if (version == nullptr || version->is_marker()) {
+      if (page.rows().empty() && !is_prefix) deleted = key;
+      return;
+    }
+    last = name;
+    page.add({.key = name,
+              .xml = is_prefix
+                         ? group("CommonPrefixes", element("Prefix", page.coded(name)))
+                         : group("Contents", element("Key", page.coded(key)) + described(*version)),
+              .is_prefix = is_prefix});
+  });
   return page.rows().empty() ? "" : deleted;
 }
 
@@ -166,22 +178,25 @@ Response list_versions(const Bucket& bucket, const Request& request, const Liber
   const std::string after = request.query.text("key-marker");
   const std::string marker = request.query.text("version-id-marker");
   Page page(request, "max-keys", liberties);
-  for_each_under(
-      bucket.objects, prefix, [&](const std::string& key, const std::vector<Version>& all) {
-        bool is_due = key > after;
-        for (auto one = all.rbegin(); one != all.rend(); ++one) {
-          if (is_due && !one->is_gone) {
-            const std::string xml =
-                element("Key", page.coded(key)) + element("VersionId", one->id) +
-                element("IsLatest", &*one == bucket.find(key) ? "true" : "false") + described(*one);
-            page.add({key, one->id, group(one->body == nullptr ? "DeleteMarker" : "Version", xml)});
-          }
-          is_due = is_due || (key == after && one->id == marker);
-        }
-      });
+  fill(page, bucket.objects, prefix, after, [&](const std::string& key, const KeyHistory& history) {
+    // The version that the marker names may have been deleted since.
+    const std::uint64_t below = key > after        ? UINT64_MAX
+                                : marker == "null" ? history.of_null
+                                                   : whole_number(trimmed(marker, "v")).value_or(0);
+    const std::vector<Version>& all = history.versions;
+    for (auto one = std::ranges::lower_bound(all, below, {}, &Version::number);
+         one != all.begin() && !page.is_full();) {
+      --one;
+      const std::string xml = element("Key", page.coded(key)) + element("VersionId", one->id) +
+                              element("IsLatest", &*one == history.current() ? "true" : "false") +
+                              described(*one);
+      page.add({key, one->id, group(one->is_marker() ? "DeleteMarker" : "Version", xml)});
+    }
+  });
   return page.response("ListVersionsResult",
                        element("Name", request.bucket) + element("Prefix", page.coded(prefix)) +
-                           element("MaxKeys", page.asked()),
+                           element("KeyMarker", page.coded(after)) +
+                           element("VersionIdMarker", marker) + element("MaxKeys", page.asked()),
                        element_if_any("NextKeyMarker", page.coded(page.end().key)) +
                            element_if_any("NextVersionIdMarker", page.end().id));
 }
@@ -191,19 +206,21 @@ Response list_uploads(const Bucket& bucket, const Request& request, const Libert
   const std::string after = request.query.text("key-marker");
   const std::string marker = request.query.text("upload-id-marker");
   Page page(request, "max-uploads", liberties);
-  for_each_under(
-      bucket.uploads, prefix, [&](const std::string& key, const std::vector<Upload>& all) {
-        for (const Upload& one : all) {
-          const bool is_due = key > after || (key == after && !marker.empty() && one.id > marker);
-          if (!one.is_open || !is_due) continue;
-          page.add({key, one.id,
-                    group("Upload", element("Key", page.coded(key)) + element("UploadId", one.id) +
-                                        element("Initiated", iso_date(one.time)))});
-        }
-      });
+  fill(page, bucket.uploads, prefix, after,
+       [&](const std::string& key, const std::vector<Upload>& all) {
+         for (const Upload& one : all) {
+           const bool is_due = key > after || (key == after && !marker.empty() && one.id > marker);
+           if (!one.is_open || !is_due || page.is_full()) continue;
+           page.add(
+               {key, one.id,
+                group("Upload", element("Key", page.coded(key)) + element("UploadId", one.id) +
+                                    element("Initiated", iso_date(one.time)) + described(one))});
+         }
+       });
   return page.response("ListMultipartUploadsResult",
                        element("Bucket", request.bucket) + element("Prefix", page.coded(prefix)) +
-                           element("MaxUploads", page.asked()),
+                           element("KeyMarker", page.coded(after)) +
+                           element("UploadIdMarker", marker) + element("MaxUploads", page.asked()),
                        element_if_any("NextKeyMarker", page.coded(page.end().key)) +
                            element_if_any("NextUploadIdMarker", page.end().id));
 }
@@ -211,18 +228,20 @@ Response list_uploads(const Bucket& bucket, const Request& request, const Libert
 Response list_parts(const Upload& upload, const Request& request, const Liberties& liberties) {
   const std::uint64_t after = whole_number(request.query.text("part-number-marker")).value_or(0);
   Page page(request, "max-parts", liberties);
-  for (auto part = upload.parts.upper_bound(after); part != upload.parts.end(); ++part) {
+  for (auto part = upload.parts.upper_bound(after); part != upload.parts.end() && !page.is_full();
+       ++part) {
     const auto& [number, content] = *part;
     page.add({.id = std::to_string(number),
               .xml = group("Part", element("PartNumber", number) +
                                        element("LastModified", iso_date(content.time)) +
                                        element("ETag", content.etag) +
-                                       element("Size", content.body->size()))});
+                                       element("Size", content.body->size()) +
+                                       checksum_elements(content.headers))});
   }
   return page.response(
       "ListPartsResult",
       element("Bucket", request.bucket) + element("Key", request.key) +
-          element("UploadId", upload.id) + element("PartNumberMarker", after) +
+          element("UploadId", upload.id) + described(upload) + element("PartNumberMarker", after) +
           element_if_any("NextPartNumberMarker", page.rows().empty() ? "" : page.rows().back().id) +
           element("MaxParts", page.asked()));
 }

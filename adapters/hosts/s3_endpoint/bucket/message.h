@@ -41,6 +41,9 @@ struct Request {
   std::string body;
 
   [[nodiscard]] bool reads() const { return method == "GET" || method == "HEAD"; }
+  [[nodiscard]] bool is_conditional_write() const {
+    return !reads() && (headers.contains("if-match") || headers.contains("if-none-match"));
+  }
   [[nodiscard]] bool copies() const { return headers.contains("x-amz-copy-source"); }
 };
 
