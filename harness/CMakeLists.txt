@@ -60,6 +60,7 @@ causalcheck_add_library(
     campaign/campaign_result.cc
     campaign/campaign_shrink.cc campaign/campaign_shrink.h
     campaign/node_logs.cc campaign/node_logs.h
+    campaign/plan_saver.h
     campaign/real_time_shrink.cc campaign/real_time_shrink.h
     campaign/campaign_summary.cc campaign/campaign_summary.h
     campaign/campaign_verdict.cc

@@ -4,12 +4,10 @@
 
 #include <algorithm>
 #include <chrono>
-#include <filesystem>
 #include <memory>
 #include <optional>
 #include <sstream>
 #include <string>
-#include <system_error>
 #include <utility>
 
 #include "checker/cause_marks.h"
@@ -20,6 +18,7 @@
 #include "checker/model/table_offer.h"
 #include "checker/visible.h"
 #include "harness/campaign/artifacts.h"
+#include "harness/campaign/plan_saver.h"
 #include "harness/campaign/real_time_shrink.h"
 #include "harness/campaign/replay/from_files.h"
 #include "harness/campaign/replay/store_output.h"
@@ -56,31 +55,6 @@ constexpr const char* kFolder = "shrunk";
 // State that earlier runs left behind can hardly keep a script of this size from being smaller.
 constexpr std::size_t kTinyScript = 4;
 constexpr std::chrono::seconds kShowAgainTime{10};
-// Between one saved plan and the next: saving syncs the disk.
-constexpr std::chrono::seconds kSaveInterval{1};
-
-// Keeps the best plan so far on the disk, in case a candidate takes the process with it.
-class Saver {
- public:
-  explicit Saver(std::string folder) : folder_(std::move(folder)) {}
-
-  void look_at(const ShrinkProgress& progress) {
-    if (folder_.empty() || progress.best == nullptr) return;
-    if (saved_at_ && progress.elapsed - *saved_at_ < kSaveInterval) return;
-    if (*progress.best == saved_) return;
-    saved_at_ = progress.elapsed;
-    saved_ = *progress.best;
-    std::error_code error;
-    std::filesystem::create_directories(folder_, error);
-    // A failure shows again, and is reported, when everything is written at the end.
-    static_cast<void>(write_file_atomically(folder_ + "/plan.json", plan_to_json(saved_)));
-  }
-
- private:
-  const std::string folder_;
-  std::optional<std::chrono::nanoseconds> saved_at_{};
-  Plan saved_{};
-};
 
 // A failure that comes from a checkpoint has only its history.
 Report recorded_report(const CampaignOptions& options, const FoundViolation& found,
@@ -192,9 +166,11 @@ class ShrinkSearch {
                            : faults_left_in(shrunk->history.history);
     }
     if (shrunk) add_output(*shrunk);
+    if (shrunk && !options_.tries_again) trace(*shrunk);
     runner_.reset();
     if (!saved) return saved.error();
-    if (!shrunk && has_fault_sequence(found_.plan))
+    if (!shrunk && options_.stopped()) return Refusal::because("the campaign was interrupted");
+    if (!shrunk && (has_fault_sequence(found_.plan) || reached_ != ShrinkLimit::kNone))
       return Refusal::because(why_no_smaller(reached_));
     if (!shrunk) return Refusal::because("it did not fail in the same way again");
     return *std::move(shrunk);
@@ -219,6 +195,8 @@ class ShrinkSearch {
     return shrunk;
   }
 
+  /// Of the shrunk run, if it is simulated and is not replayed from its files.
+  [[nodiscard]] const std::vector<SimulatedStep>& steps() const { return steps_; }
   [[nodiscard]] const ServedStore& served() const { return served_; }
 
   /// The fingerprint of what `shrunk` shows.
@@ -279,6 +257,13 @@ class ShrinkSearch {
     add_store_output(
         *backend_, shrunk.report, [&] { return runner_->again(shrunk.plan, nullptr); },
         shrunk.history.history);
+  }
+
+  void trace(ShrinkResult& shrunk) {
+    Simulated* const simulation = runner_->runner().simulation();
+    if (simulation == nullptr || options_.stopped()) return;
+    simulation->trace();
+    if (show_again(shrunk)) steps_ = simulation->steps();
   }
 
   std::optional<TrialRunner> usable_runner() {
@@ -379,7 +364,7 @@ class ShrinkSearch {
   const bool is_exact_;
   const std::string folder_;
   ShrinkOptions how_;
-  Saver saver_{folder_};
+  PlanSaver saver_{folder_};
   Backend* backend_ = nullptr;
   std::optional<WatchedRunner> runner_{};
   std::optional<FailedScript> failed_{};
@@ -388,6 +373,7 @@ class ShrinkSearch {
   ShrinkLimit reached_ = ShrinkLimit::kNone;
   std::optional<std::vector<std::string>> needed_faults_{};
   bool may_have_past_ = false;
+  std::vector<SimulatedStep> steps_{};
   ServedStore served_{};
 };
 
@@ -533,7 +519,7 @@ Attempt<void> shrink_one(const CampaignOptions& options, Backend* backend,
   search.give_cause(found);
   if (!confirmed) return not_shrunk(confirmed.error().text);
   ShrinkResult& shrunk = confirmed->shrunk;
-  std::vector<SimulatedStep> steps;
+  std::vector<SimulatedStep> steps = search.steps();
   if (const std::optional<FreshReplays>& fresh = confirmed->fresh) {
     if (!confirmed->fails_again() && is_any_hang(found)) {
       return not_shrunk("a smaller run had a slow call, but did not hang");

@@ -142,6 +142,7 @@ class ApiAdapter {
   #isDescribed = false;
   /** @type {{error: unknown} | undefined} the first assertion or unhandled error at the end of a run, which fails a test */
   lateFailure;
+  isClosing = false;
   #mounted = process.env.CAUSALCHECK_FOLDER;
   /** In a client of the S3 endpoint: that of the store. */
   #s3Name = process.env.CAUSALCHECK_S3_CLIENT;
@@ -223,6 +224,7 @@ class ApiAdapter {
   /** Returns the fields of a warning if that fails: the next run has another store. @param {OpenStore | Network} [store] */
   async #close(store) {
     try {
+      this.isClosing = true;
       await store?.close();
       return undefined;
     } catch (error) {
@@ -231,6 +233,7 @@ class ApiAdapter {
       const {text, facts} = errorFields(error);
       return {text: `closing the store of a run failed: ${text}`, facts};
     } finally {
+      this.isClosing = false;
       const stray = strays.take();
       this.lateFailure ??= stray;
     }
@@ -405,7 +408,7 @@ function serveSimulated(adapter, link) {
   Object.assign(clock.real, {now: () => Date.now(), setTimeout, clearTimeout});
   const answer = (/** @type {unknown} */ request) => adapter.answer(request);
   const abandon = (/** @type {string} */ client) => adapter.abandon(client);
-  serveInLockStep(async () => ({isTable: true, answer, abandon, store: {close: () => answer({op: 'shutdown'})}}), false, link);
+  serveInLockStep(async () => ({isTable: true, isClosing: () => adapter.isClosing, answer, abandon, store: {close: () => answer({op: 'shutdown'})}}), false, link);
 }
 
 /** @param {(environment: import('./api').Environment) => any} make @param {Options} options @param {TestLink} [link] */

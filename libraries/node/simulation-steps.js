@@ -401,7 +401,8 @@ class Runs {
     }
     if (this.#adapter?.isTable) {
       const told = yield* freely(() => this.#adapter.answer({id, op}));
-      answer = told?.status === 'fulfilled' ? JSON.parse(String(told.value)) : {outcome: 'info', text: 'the store does not return'};
+      const text = this.#adapter.isClosing() ? 'close does not return, so it may be waiting for background work' : 'the store does not return';
+      answer = told?.status === 'fulfilled' ? JSON.parse(String(told.value)) : {outcome: 'info', text};
     }
     if (op === 'hello') answer = {...answer, lock_step: {version: 1, isolated: this.isolated, faults: [...state.faults], answers_500: true}};
     this.#pipe.write(`${JSON.stringify({id, ...answer})}\n`);

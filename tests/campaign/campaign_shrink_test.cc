@@ -167,7 +167,8 @@ TEST_F(CampaignShrinking, LeavesNothingBehindWhereTheRunDoesNotFailAgain) {
   const CampaignResult result = run_campaign(racy);
   ASSERT_EQ(result.found.size(), 1U) << result.verdict.why;
   ASSERT_EQ(result.problems.size(), 1U);
-  EXPECT_NE(result.problems[0].find("did not fail in the same way again"), std::string::npos);
+  EXPECT_NE(result.problems[0].find("no smaller run failed within --shrink-runs"),
+            std::string::npos);
   const FoundViolation& found = result.found[0];
   EXPECT_TRUE(found.shrunk_explanation.empty());
   EXPECT_EQ(found.folders(), std::vector<std::string>{found.folder});

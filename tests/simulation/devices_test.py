@@ -23,6 +23,20 @@ class Devices(SimulationCase):
         self.assertLessEqual(len(self.read(f"{found['artifact']}/shrunk/plan.json").split('"invoke"')), 6)
         self.assert_replays(f"{found['artifact']}/shrunk")
 
+    def test_a_failure_that_needs_its_schedule_is_shrunk(self) -> None:
+        for seed in 200, 300, 400:
+            found = self.result(f"fuzz 'exec:BUG=forgets-during-push {OUTBOX}' --seed {seed} --runs 1500 --small-first no --clients 1 --jobs 1 {UNTIMED}", 1)
+            self.assertEqual(found.get("problems", []), [])
+            self.assertLessEqual(len(self.read(f"{found['violations'][0]['artifact']}/shrunk/plan.json").split('"invoke"')), 6)
+
+    def test_the_syncs_are_shown_although_the_replicas_get_minutes_to_agree(self) -> None:
+        said = self.sh(f"causalcheck fuzz 'exec:BUG=idle-after-restart {OUTBOX}' --seed 1 --runs 1500 --small-first no --jobs 1 {UNTIMED}", 1)
+        self.assertRegex(said, r"(?s)without repeats.*put\(.*pull\(")
+
+    def test_a_close_that_waits_is_named(self) -> None:
+        said = self.sh(f"causalcheck fuzz 'exec:BUG=close-waits RESTARTS=no {OUTBOX}' --seed 1 --runs 5 --jobs 1", 2)
+        self.assertIn("close does not return", said)
+
     def test_a_restart_shows_what_was_not_stored_or_not_loaded_yet(self) -> None:
         for bug in "outbox-not-kept", "reads-before-load":
             with self.subTest(bug):

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <tuple>
 #include <utility>
 
@@ -46,6 +47,40 @@ bool follows_as_usual(const SimulatedStep& before, const SimulatedStep& step) {
          before.client == step.client && before.text == step.text;
 }
 
+/// Leaves out timers, and each storage call that has the result of its client's last such call. A
+/// device that syncs until the replicas agree makes thousands of both.
+std::vector<SimulatedStep> without_repeats(const std::vector<SimulatedStep>& steps) {
+  struct Last {
+    std::string words{};
+    bool is_repeat = false;
+  };
+  std::map<std::pair<std::string, std::string>, Last> last;  // by client and storage call
+  std::vector<SimulatedStep> kept;
+  for (const SimulatedStep& step : steps) {
+    Last& own = last[{step.client, step.text}];
+    if (step.kind == StepKind::kEffect)
+      own.is_repeat = std::exchange(own.words, step_words(step)) == step_words(step);
+    if (step.kind != StepKind::kTimer && !own.is_repeat) kept.push_back(step);
+  }
+  return kept;
+}
+
+/// For a run that is too long to list, adds the part of it that fits.
+void add_main_steps(const std::vector<SimulatedStep>& steps, std::vector<std::string>& notes) {
+  const auto add = [&notes](const std::vector<SimulatedStep>& some, std::string_view what) {
+    std::vector<std::string> lines = step_lines(some, kStepLinesInReport);
+    if (lines.size() <= 1) return false;
+    lines.front() = fmt::format("{}, in the order of their effects (ms, client):", what);
+    notes.insert(notes.end(), lines.begin(), lines.end());
+    return true;
+  };
+  // Most requests of a real library are reads.
+  std::vector<SimulatedStep> writes = steps;
+  if (std::erase_if(writes, is_plain_read_of_s3) > 0 && add(writes, "calls and their writes"))
+    return;
+  add(without_repeats(steps), "calls and storage calls, without repeats");
+}
+
 }  // namespace
 
 std::vector<std::string> step_lines(const std::vector<SimulatedStep>& steps,
@@ -78,15 +113,7 @@ std::vector<std::string> step_lines(const std::vector<SimulatedStep>& steps,
 
 void add_step_notes(const std::vector<SimulatedStep>& steps, std::vector<std::string>& notes) {
   const std::vector<std::string> lines = step_lines(steps, kStepLinesInReport);
-  // Most requests of a real library are reads, so the rest may still fit.
-  if (std::vector<SimulatedStep> some = steps;
-      lines.size() == 1 && std::erase_if(some, is_plain_read_of_s3) > 0) {
-    std::vector<std::string> fewer = step_lines(some, kStepLinesInReport);
-    if (fewer.size() > 1) {
-      fewer.front() = "calls and their writes, in the order of their effects (ms, client):";
-      notes.insert(notes.end(), fewer.begin(), fewer.end());
-    }
-  }
+  if (lines.size() == 1) add_main_steps(steps, notes);
   notes.insert(notes.end(), lines.begin(), lines.end());
 }
 

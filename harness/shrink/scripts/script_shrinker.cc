@@ -508,6 +508,8 @@ std::optional<ShrinkResult> shrink_script(const RunnerSource& runners, const Fai
   const std::optional<TrialRunner> first = runners();
   if (!first) return std::nullopt;
   const bool on_threads = first->runner.declared().execution == Execution::kThreads;
+  const bool is_simulated = !on_threads && first->runner.simulation() != nullptr;
+  const std::uint32_t tries_of_replay = times_again(first->runner);
   std::vector<std::string> lagging = first->runner.nodes_that_can_lag();
   Plan plan = failed.plan;
   if (!on_threads) {
@@ -526,9 +528,13 @@ std::optional<ShrinkResult> shrink_script(const RunnerSource& runners, const Fai
   trials.begin_with(std::move(script));
   const std::optional<Violation>& wrong = failed.report[Guarantee::kModel].violation;
   if (cause != nullptr && wrong) *cause = trials.name_cause(failed.plan, failed.history, *wrong);
-  const bool is_finished = shrink_with_short_endings(trials, [&] {
+  const auto shrink = [&] {
     return ScriptShrinker(trials, lagging, on_threads, offer).run(failed, symptom);
-  });
+  };
+  bool is_finished = shrink_with_short_endings(trials, shrink);
+  // Even the whole script differs from the recorded plan, which replays. So begin again with that.
+  if (!trials.has_failed() && is_simulated && trials.confirm(failed.plan, tries_of_replay))
+    is_finished = shrink();
   if (reached != nullptr) *reached = trials.limit_reached();
   std::optional<ShrinkResult> result = trials.result();
   if (!result) return result;

@@ -129,7 +129,8 @@ std::uint32_t ScriptTrials::rounds_for(const Plan& plan) const {
   if (!on_threads_) {
     const bool draws_faults =
         plan.interrupts_calls || (faults_of(plan.faults) | faults_in(script)) != faults_in(script);
-    const bool is_lucky = races || (draws_faults && script.size() < kCallsForARace);
+    const bool is_lucky =
+        races || races_with_background_ || (draws_faults && script.size() < kCallsForARace);
     return std::clamp(2 * by_rate, is_lucky ? kSchedulesOfARace : kSchedulesLeast,
                       is_lucky || !has_overlaps(script_) ? kSchedulesMax : kSchedulesLeast);
   }
@@ -279,13 +280,22 @@ bool ScriptTrials::fails_by_late_fault(const Plan& plan, const ShrinkBudget::Mar
   return false;
 }
 
-std::optional<Replays> ScriptTrials::try_schedules(Plan plan, std::uint32_t rounds) {
+std::optional<Replays> ScriptTrials::try_schedules(const Plan& plan, std::uint32_t rounds) {
   const ShrinkBudget::Mark began = budget_.now();
   if (fails(plan)) return Replays{1, 1};
+  const std::optional<Replays> replays = try_other_schedules(plan, rounds, began);
+  if (replays && plan.faults.empty() && !has_overlaps(plan.script)) races_with_background_ = true;
+  return replays;
+}
+
+std::optional<Replays> ScriptTrials::try_other_schedules(Plan plan, std::uint32_t rounds,
+                                                         const ShrinkBudget::Mark& began) {
   // A random schedule injects its faults early, and would miss one that came late in a long run.
   // It would also miss the one pause that lets the late request of a held call take effect.
+  const bool is_whole = size_of(plan.script).calls == calls_before_;
   if (const auto& known = best_ ? best_->plan.choices : first_choices_;
-      known && known != plan.choices && (best_ || plan.interrupts_calls || has_hold(plan.script))) {
+      known && known != plan.choices &&
+      (best_ || is_whole || plan.interrupts_calls || has_hold(plan.script))) {
     plan.choices = known;
     if (fails(plan)) return Replays{1, best_ ? static_cast<std::uint32_t>(tries_ / fails_) : 1};
   }
@@ -337,7 +347,10 @@ bool ScriptTrials::attempt_anyway(const CallScript& script) {
 }
 
 bool ScriptTrials::confirm(const Plan& plan) {
-  const std::uint32_t rounds = on_threads_ && !repeats() ? kRaceRoundsLeast : 1;
+  return confirm(plan, on_threads_ && !repeats() ? kRaceRoundsLeast : 1);
+}
+
+bool ScriptTrials::confirm(const Plan& plan, std::uint32_t rounds) {
   std::uint32_t tries = 1;
   is_confirming_ = true;
   while (tries <= rounds && !fails(plan)) ++tries;

@@ -67,6 +67,7 @@ class ScriptTrials {
   bool attempt_anyway(const CallScript& script);
   /// The same of a whole plan with its choices, even if the runs are used. That counts as a gain.
   bool confirm(const Plan& plan);
+  bool confirm(const Plan& plan, std::uint32_t rounds);
   /// Accepts `script` if it fails at all in many runs, before `share` of the time is used.
   bool attempt_rare(const CallScript& script, double share);
   /// The cause of `wrong`, which `history` of `plan` has shown. Its runs may take half of the
@@ -122,7 +123,9 @@ class ScriptTrials {
   [[nodiscard]] Plan with_next_seed(const Plan& plan);
   std::optional<Replays> try_on_threads(const Plan& plan, std::uint32_t rounds);
   bool fails_by_late_fault(const Plan& plan, const ShrinkBudget::Mark& began);
-  std::optional<Replays> try_schedules(Plan plan, std::uint32_t rounds);
+  std::optional<Replays> try_schedules(const Plan& plan, std::uint32_t rounds);
+  std::optional<Replays> try_other_schedules(Plan plan, std::uint32_t rounds,
+                                             const ShrinkBudget::Mark& began);
   void accept(const Plan& base, CallScript script, Replays replays);
 
   const RunnerSource runners_;
@@ -148,6 +151,8 @@ class ScriptTrials {
   std::uint64_t runs_of_cause_ = 0;  // of those; they do not count against ShrinkOptions::runs_max
   std::function<bool(const History&)> is_small_enough_{};
   std::map<std::size_t, std::uint64_t> seeds_tried_{};  // by a hash of the plan
+  // Calls in sequence have needed a schedule, as those of a device that syncs meanwhile do.
+  bool races_with_background_ = false;
   bool has_no_runner_ = false;
   bool is_confirming_ = false;
 };
