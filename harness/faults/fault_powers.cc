@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include "checker/consistency.h"
 #include "checker/model/table_offer.h"
 #include "harness/faults/disk_faults.h"
 #include "harness/faults/fails_over.h"
@@ -120,6 +121,15 @@ bool is_map(const TableOffer& offer) {
          std::ranges::count(methods, ApiVerb::kGet, &Invocation::verb) > 0;
 }
 
+bool can_die_in_call(const FaultPowers& powers) {
+  if (powers.simulation == nullptr ||
+      !powers.simulation->storage_faults().contains(FaultKind::kRestartClient))
+    return false;
+  const TableOffer offer = offer_of(powers.api);
+  const Declaration declared = with_contract(powers.declared.promises, offer.json["contract"]);
+  return offer.connects && is_claimed(declared, Guarantee::kRealTime);
+}
+
 }  // namespace
 
 FaultPowers with_powers_of(KeyValueStore& store, FaultPowers own) {
@@ -156,8 +166,9 @@ std::string_view lacks_for(FaultKind kind, const FaultPowers& powers) {
     if (kind == FaultKind::kDuplicate) return "in a simulation it needs a SimulatedS3";
     if (kOfStorageCalls.contains(kind)) return "it has no storage call to inject this into";
   }
-  if (kind == FaultKind::kRestartClient && powers.api != nullptr && !is_map(offer_of(powers.api))) {
-    return "it needs put and get";
+  if (kind == FaultKind::kRestartClient && powers.api != nullptr && !is_map(offer_of(powers.api)) &&
+      !can_die_in_call(powers)) {
+    return "it needs put and get, or a linearizable table over S3";
   }
   if ((kind == FaultKind::kPowerLoss || kind == FaultKind::kIoError ||
        kind == FaultKind::kSlowDisk) &&

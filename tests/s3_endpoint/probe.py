@@ -1,6 +1,7 @@
 """probe.py WORD...: a map with one object for each key, which does what the words say. It repeats no request."""
 
 import asyncio
+import contextlib
 import http.client
 import json
 import os
@@ -87,6 +88,11 @@ def make(env):
             began = time.time()
             SLEEPS[name]()
             note(name=name, seconds=time.time() - began)
+        for version in range(1, 9) if "commits" in WORDS else ():
+            send(url, "PUT", f"{bucket}/data/{value}", value)
+            with contextlib.suppress(OSError):
+                send(url, "PUT", f"{bucket}/log/{version}", value, if_none_match="*")
+                break
         try:
             send(url, "PUT", f"{bucket}/{key}", value)
         except OSError:

@@ -38,6 +38,17 @@ class Faults(EndpointCase):
     def test_the_steps_say_that_a_request_was_applied_twice(self):
         self.assertIn("PUT run/a -> 200, applied twice", self.replay(f"{PROBE} retries", [put("v1", "drop-answer")]))
 
+    def test_they_mark_a_second_commit_and_not_the_data_that_is_written_again_for_it(self):
+        lost = {"hold": {"write": 1}, "faults": [{"inject": "drop-answer", "how": 8}]}
+        said = self.replay(f"{PROBE} commits", [put(**lost)])
+        self.assertIn("PUT run/log/2 if-none-match -> 200, although its PUT run/log/1 was applied too", said)
+        self.assertNotIn("applied twice", said)
+        self.assertNotIn("applied", self.replay(f"{PROBE} commits", [put(), put("v2")]))
+
+    def test_a_table_without_put_and_get_has_its_clients_killed(self):
+        said = self.sh(f"causalcheck fuzz 'exec:{PROBE} operations' --faults restart-client --seed 1 --runs 20 --events 6 --jobs 1 --verbose")
+        self.assertRegex(said, r"restart-client +armed in \d+ runs?, fired [1-9]")
+
     def test_simulated_s3_answers_500_too_but_not_in_a_plan_of_older_rules(self):
         script = [{"invoke": "increment", "args": ["a", 1], "hold": {"write": 1}, "faults": [{"inject": "drop-answer", "how": 8}]}]
         self.assertIn("500 after the effect", self.replay(f"{LAKE} simulated commits-twice", script, 1))
@@ -127,6 +138,13 @@ class PlantedBugs(EndpointCase):
         self.assertRegex(self.read(f"{folder}/steps.txt"), r"(?s)PUT run/blobs/#1 .*PUT run/blobs/#2 ")
         self.assertIn("10 of 10", self.sh(f"causalcheck replay {folder}", 1))
         self.assertEqual([*self.folder.glob("**/regression*")], [], "a plain test would run with the user's credentials")
+
+    def test_a_failure_that_replays_has_a_shrunk_run_whatever_the_budget(self):
+        self.assertTrue(self.read(self.find("trusts-409", "conflict", "--shrink-runs 1")["artifact"] + "/shrunk/plan.json"))
+
+    def test_a_shrunk_failure_lists_its_requests_without_being_confirmed(self):
+        folder = self.find("trusts-409", "conflict", f"--confirm-time 0 {UNTIMED}")["artifact"]
+        self.assertRegex(self.read(f"{folder}/shrunk/steps.txt"), "PUT run/index .*-> 409")
 
     def test_a_commit_that_is_repeated_after_a_500(self):
         for words in "", "simulated":

@@ -33,6 +33,8 @@ std::string request_detail(const Request& request) {
   return text;
 }
 
+std::string_view folder_of(std::string_view text) { return text.substr(0, text.rfind('/')); }
+
 bool is_late(const Gates::Gate& gate) { return gate.fault == "late-request"; }
 
 }  // namespace
@@ -109,9 +111,33 @@ std::string Gates::result_of(const Gate& gate, bool has_effect) {
         request.key.empty() && gate.response.body.find("<IsTruncated>true") != text.npos;
     return text + (goes_on ? ", truncated" : "");
   }
-  const std::pair write(gate.cause.request, request_text(request) + md5(request.body));
-  if (status < 300) return text + (applied_.insert(write).second ? "" : ", applied twice");
-  return text + (applied_.contains(write) ? ", but an earlier try was applied" : "");
+  return text + remark_on_write(gate);
+}
+
+// A library that knows its write to be applied may repeat it, as it does with the data of a commit
+// that has lost a race. Only a write whose success was hidden from it is remarked on.
+std::string Gates::remark_on_write(const Gate& gate) {
+  const Request& request = gate.incoming.request;
+  const Write write{request_text(request), md5(request.body), request.is_conditional_write(),
+                    fits(gate.fault, "drop-answer 500 reset truncate late-request")};
+  std::vector<Write>& earlier = applied_[gate.cause.request];
+  const auto is_same = [&](const Write& one) {
+    return one.text == write.text && one.digest == write.digest;
+  };
+  if (gate.response.status >= 300)
+    return std::ranges::any_of(earlier, is_same) ? ", but an earlier try was applied" : "";
+  std::string remark;
+  for (const Write& one : earlier) {
+    if (!one.is_hidden && !write.is_hidden) continue;
+    if (is_same(one)) {
+      remark = ", applied twice";
+    } else if (one.is_hidden && one.is_conditional && write.is_conditional &&
+               folder_of(one.text) == folder_of(write.text)) {
+      remark = ", although its " + names_.masked(one.text) + " was applied too";
+    }
+  }
+  earlier.push_back(write);
+  return remark;
 }
 
 void Gates::deliver(const Gate& gate, std::int64_t now) const {

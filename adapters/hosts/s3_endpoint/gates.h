@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -56,8 +55,16 @@ class Gates {
   void open_all(std::int64_t now);
 
  private:
+  struct Write {
+    std::string text{};
+    std::string digest{};  // of its body
+    bool is_conditional = false;
+    bool is_hidden = false;  // its client has not learnt that it was applied
+  };
+
   void take_effect(std::uint64_t id, Gate& gate, std::int64_t now);
   [[nodiscard]] std::string result_of(const Gate& gate, bool has_effect);
+  [[nodiscard]] std::string remark_on_write(const Gate& gate);
   void deliver(const Gate& gate, std::int64_t now) const;
 
   Buckets buckets_;
@@ -66,8 +73,9 @@ class Gates {
   Json& report_;
   std::map<std::uint64_t, Gate> gates_{};
   std::uint64_t last_id_ = 0;
-  /// If traced: each write that has taken effect, with the request of the harness that it was for.
-  std::set<std::pair<std::uint64_t, std::string>> applied_{};
+  /// If traced: the writes that have taken effect, by the request of the harness that they were
+  /// for.
+  std::map<std::uint64_t, std::vector<Write>> applied_{};
 };
 
 }  // namespace causalcheck::s3
