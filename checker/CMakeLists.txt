@@ -149,5 +149,3 @@ causalcheck_add_library(
     views/judge_views.cc views/judge_views.h
     views/membership.cc views/membership.h
     views/view_part.cc views/view_part.h)
-
-causalcheck_forward_moved_headers(checker ${PROJECT_SOURCE_DIR}/harness/compat/moved_checker_headers.txt)

@@ -13,7 +13,7 @@ endif()
 if(TARGET causalcheck::store_test)
   causalcheck_add_program(NAME replicas_test SOURCES network/replicas/replicas_test.cc
                           DEPS causalcheck::store_test GTest::gtest_main)
-  target_include_directories(replicas_test PRIVATE ${PROJECT_BINARY_DIR}/moved_headers/harness)
+  target_include_directories(replicas_test PRIVATE ${PROJECT_BINARY_DIR}/header_aliases)
   find_library(LIBRAFT raft)
   if(LIBRAFT AND NOT CAUSALCHECK_SANITIZE)
     causalcheck_add_program(NAME libraft_test SOURCES network/libraft/raft_io.cc network/libraft/raft_io.h network/libraft/raft_test.cc
@@ -28,7 +28,7 @@ _causalcheck_name_files(s3/arrow_test.cc)
 if(TARGET causalcheck::store_test AND EXISTS "${CAUSALCHECK_ARROW}/lib/libarrow.so")
   causalcheck_add_program(NAME arrow_test SOURCES s3/arrow_test.cc
                           DEPS causalcheck::store_test GTest::gtest_main ${CAUSALCHECK_ARROW}/lib/libarrow.so)
-  target_include_directories(arrow_test PRIVATE ${PROJECT_BINARY_DIR}/moved_headers/harness)
+  target_include_directories(arrow_test PRIVATE ${PROJECT_BINARY_DIR}/header_aliases)
   # Its other headers and libraries must not take the place of the system's.
   target_compile_options(arrow_test PRIVATE -idirafter ${CAUSALCHECK_ARROW}/include)
   target_link_options(arrow_test PRIVATE LINKER:--allow-shlib-undefined)

@@ -1,7 +1,5 @@
-# Projects outside that use the installed package, one of them as of the released version, and one that takes
-# a part of it, or of these sources.
-_causalcheck_name_files(light/main.cc outside/main.cc outside/released_overloads.cc outside/released_program.cc
-                        outside/released_suite_test.cc outside/suite_test.cc)
+# Projects outside that use the installed package, and one that takes a part of it, or of these sources.
+_causalcheck_name_files(light/main.cc outside/main.cc outside/suite_test.cc)
 if(NOT CAUSALCHECK_SANITIZE)
   set(flags "${CMAKE_CXX_FLAGS} -O0 -pipe")
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)

@@ -1,15 +1,12 @@
 # Builds the projects outside/, light/ and threads/ against the installed package, and runs them.
 include(${CMAKE_CURRENT_LIST_DIR}/install.cmake)
 
-# Exactly the listed headers are installed, and the old paths of those that moved.
+# Exactly the listed headers are installed, and their aliases.
 set(root ${SOURCE}/../..)
 file(STRINGS ${root}/cmake/installed_headers.txt listed REGEX "^[^#]")
-file(GLOB moves ${root}/harness/compat/moved_*.txt)
-foreach(list IN LISTS moves)
-  file(STRINGS ${list} old_paths)
-  list(TRANSFORM old_paths REPLACE " .*" "")
-  list(APPEND listed ${old_paths})
-endforeach()
+file(STRINGS ${root}/cmake/header_aliases.txt aliases REGEX "^[^#]")
+list(TRANSFORM aliases REPLACE " .*" "")
+list(APPEND listed ${aliases})
 file(GLOB_RECURSE installed RELATIVE ${WORK}/prefix/include/causalcheck ${WORK}/prefix/include/*)
 set(unlisted ${installed})
 list(REMOVE_ITEM unlisted ${listed})
@@ -29,8 +26,8 @@ must_build(${SOURCE}/outside ${WORK}/build)
 must(${WORK}/build/outside)
 must(${program} backends)
 must(${CMAKE_CTEST_COMMAND} --test-dir ${WORK}/build -j 4 --output-on-failure)
-if(NOT output MATCHES "100% tests passed(, 0 tests failed)? out of 11")
-  message(FATAL_ERROR "the suites did not run their eleven tests:\n${output}")
+if(NOT output MATCHES "100% tests passed(, 0 tests failed)? out of 4")
+  message(FATAL_ERROR "the suite did not run its four tests:\n${output}")
 endif()
 
 # A part of the package asks for no library that it does not use.
