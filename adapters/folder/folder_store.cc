@@ -130,6 +130,18 @@ bool serve_in_turns_if_asked(const ThreadLibrary::Open& open, const ThreadLibrar
 
 using ServeStreams = std::function<Attempt<void>(const char* folder, std::istream&, std::ostream&)>;
 
+/// Responds to hello without a store.
+Attempt<void> ask_for_guard(std::istream& in, std::ostream& out) {
+  std::string line;
+  std::getline(in, line);
+  const Attempt<ExecRequest> hello = parse_request(line);
+  if (!hello) return hello.error();
+  out << R"({"id":)" << hello->call.id << R"(,"outcome":"ok","api":{"needs_guard":true}})" << '\n'
+      << std::flush;
+  std::getline(in, line);
+  return {};
+}
+
 /// Gives `serve` the folder and the streams of this process.
 void serve_streams(int answers, const ServeStreams& serve) {
   const char* const folder = std::getenv("CAUSALCHECK_FOLDER");
@@ -157,7 +169,9 @@ void serve_streams(int answers, const ServeStreams& serve) {
   std::istream in(&request_buffer);
   std::ostream out(&answer_buffer);
   try {
-    const Attempt<void> served = serve(folder, in, out);
+    const char* const unguarded = std::getenv(kUnguardedVariable);
+    const bool waits = !is_child && unguarded != nullptr && *unguarded != '\0';
+    const Attempt<void> served = waits ? ask_for_guard(in, out) : serve(folder, in, out);
     if (!served) end_child(EXIT_FAILURE, served.error().text);
   } catch (const std::exception&) {
     throw;
@@ -286,9 +300,11 @@ std::function<Result<std::unique_ptr<Backend>>()> child_maker(const std::string&
     ChildSetup setup = setup_with_folder();
     if (!process.threads.empty()) setup.variables[kThreadsVariable] = process.threads;
     setup.runner = process.runner;
+    const std::string script = child_script(command, process.number);
+    if (process.is_in_folder) guard_outside_files(script, setup);
     try {
       const auto start = process.is_over_s3 ? &start_over_s3 : &ExecBackend::start;
-      auto backend = start("the store", child_script(command, process.number), std::move(setup));
+      auto backend = start("the store", script, std::move(setup));
       if (backend.has_error()) return backend.error();
       return std::unique_ptr<Backend>(*std::move(backend));
     } catch (const AdapterMisuse& misuse) {

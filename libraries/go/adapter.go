@@ -121,6 +121,9 @@ func (a *adapter) hello() (fields object, err error) {
 	if a.options.S3 && a.s3Name == "" { // a store would find the user's own bucket
 		return object{"api": object{"needs_s3": true}}, nil
 	}
+	if a.options.Folder && os.Getenv("CAUSALCHECK_UNGUARDED") != "" { // or the user's own files
+		return object{"api": object{"needs_guard": true}}, nil
+	}
 	err = a.test.try(func() (err error) {
 		fields, err = a.describe()
 		a.endRun()

@@ -290,6 +290,7 @@ class ApiAdapter {
 
   async #hello() {
     if (this.needsS3 && !this.#s3Name) return {api: {needs_s3: true}};  // a store would find the user's own bucket
+    if (this.isInFolder && process.env.CAUSALCHECK_UNGUARDED) return {api: {needs_guard: true}};  // or the user's own files
     const store = await this.#open({}, '');
     this.#isDescribed = true;
     const {table, contract, offer} = store;

@@ -17,6 +17,7 @@ causalcheck_add_library(
     folder_archive.cc folder_archive.h
     folder_image.cc folder_image.h
     io_errors.cc io_errors.h
+    outside_files.cc outside_files.h
     power_cut.cc power_cut.h
     site_log.cc site_log.h
     store_processes.cc store_processes.h
@@ -24,6 +25,7 @@ causalcheck_add_library(
     unsynced_writes.cc unsynced_writes.h
     watched_calls.cc watched_calls.h
     watched_folder.cc watched_folder.h
+    writable_files.cc writable_files.h
     write_back_errors.cc write_back_errors.h
   DEPS causalcheck::harness
   PRIVATE_DEPS fmt::fmt)

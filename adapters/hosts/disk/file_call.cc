@@ -15,6 +15,7 @@
 #include <string>
 #include <string_view>
 #include <system_error>
+#include <utility>
 
 #include "harness/support/files/file_descriptor.h"
 #include "harness/support/files/unwatched_reads.h"
@@ -175,7 +176,14 @@ std::vector<scmp_arg_cmp> conditions_of(const CallLayout& layout, bool with_read
   return {has_flag(O_WRONLY), has_flag(O_RDWR), has_flag(O_CREAT), has_flag(O_TRUNC), of_a_file};
 }
 
-Result<std::vector<sock_filter>> build_file_call_filter(bool with_reads) {
+bool is_reported_call(CallKindOfFile kind, ReportedCalls reported) {
+  using enum FileCall::Kind;
+  if (reported != ReportedCalls::kOfPaths) return kind != kRead || reported == ReportedCalls::kAll;
+  return kind == kOpen || kind == kRename || kind == kRemove || kind == kTruncatePath ||
+         kind == kSignalHandler;
+}
+
+Result<std::vector<sock_filter>> build_file_call_filter(ReportedCalls reported) {
   const auto failed = [](int negative) {
     return Error(ErrorCode::kUnavailable,
                  "libseccomp finds no seccomp listener (" +
@@ -192,8 +200,9 @@ Result<std::vector<sock_filter>> build_file_call_filter(bool with_reads) {
   for (const CallLayout& layout : kCallLayouts) {
     const int number = seccomp_syscall_resolve_name(layout.name);
     if (number < 0) continue;  // this architecture does not have it
-    if (layout.kind == CallKindOfFile::kRead && !with_reads) continue;
-    const std::vector<scmp_arg_cmp> conditions = conditions_of(layout, with_reads);
+    if (!is_reported_call(layout.kind, reported)) continue;
+    const std::vector<scmp_arg_cmp> conditions =
+        conditions_of(layout, reported == ReportedCalls::kAll);
     if (result == 0 && conditions.empty()) {
       result = seccomp_rule_add_array(filter.get(), SCMP_ACT_NOTIFY, number, 0, nullptr);
     }
@@ -229,9 +238,12 @@ const CallLayout* layout_of(const seccomp_data& data) {
 
 }  // namespace
 
-const Result<std::vector<sock_filter>>& file_call_filter(bool with_reads) {
-  static const std::array programs{build_file_call_filter(false), build_file_call_filter(true)};
-  return programs[with_reads ? 1 : 0];
+const Result<std::vector<sock_filter>>& file_call_filter(ReportedCalls reported) {
+  using enum ReportedCalls;
+  static const std::array programs{build_file_call_filter(kOfPaths),
+                                   build_file_call_filter(kAllButReads),
+                                   build_file_call_filter(kAll)};
+  return programs.at(std::to_underlying(reported));
 }
 
 void launch_without_syncs(const std::function<void()>& start) {
@@ -289,7 +301,7 @@ FileCall file_call_of(const seccomp_notif& notification) {
 
 namespace causalcheck {
 
-const Result<std::vector<sock_filter>>& file_call_filter(bool /*with_reads*/) {
+const Result<std::vector<sock_filter>>& file_call_filter(ReportedCalls /*reported*/) {
   static const Result<std::vector<sock_filter>> none =
       Error(ErrorCode::kUnavailable, "CausalCheck was built without libseccomp-dev");
   return none;

@@ -75,9 +75,16 @@ struct FileCall {
   }
 };
 
-/// The seccomp program that reports these calls to a listener, reads only `with_reads`.
+/// Which of these calls a listener hears of. Each has those before it too.
+enum class ReportedCalls : std::uint8_t {
+  kOfPaths,  // those that open, rename, remove or truncate by name, and the handlers of signals
+  kAllButReads,
+  kAll,
+};
+
+/// The seccomp program that reports them.
 /// Errors: kUnavailable if libseccomp is missing, or finds the kernel too old.
-[[nodiscard]] const Result<std::vector<sock_filter>>& file_call_filter(bool with_reads = false);
+[[nodiscard]] const Result<std::vector<sock_filter>>& file_call_filter(ReportedCalls reported);
 
 /// Runs `start`. In the processes that it starts, fsync and fdatasync do nothing, where seccomp can
 /// arrange that.

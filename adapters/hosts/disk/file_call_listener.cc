@@ -4,7 +4,6 @@
 #include <sys/eventfd.h>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
-#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -55,8 +54,8 @@ FileCallListener::FileCallListener(Handler handler)
 }
 
 Result<std::unique_ptr<FileCallListener>> FileCallListener::start(Handler handler,
-                                                                  bool with_reads) {
-  const Result<std::vector<sock_filter>>& filter = file_call_filter(with_reads);
+                                                                  ReportedCalls reported) {
+  const Result<std::vector<sock_filter>>& filter = file_call_filter(reported);
   if (filter.has_error()) return filter.error();
   std::unique_ptr<FileCallListener> self(new FileCallListener(std::move(handler)));
   int error = self->stop_.is_open() ? 0 : EMFILE;
@@ -108,7 +107,7 @@ void FileCallListener::launch(const std::function<void()>& job) {
 
 bool FileCallListener::probe() {
   bool has_run = false;
-  launch([&has_run] { has_run = ::mkdir("", 0) == 0 || errno != ENOSYS; });
+  launch([&has_run] { has_run = ::rmdir("") == 0 || errno != ENOSYS; });
   return has_run;
 }
 

@@ -49,7 +49,7 @@ class FileCallListener {
 
   /// Errors: kUnavailable, with the reason why this machine gives no listener.
   [[nodiscard]] static Result<std::unique_ptr<FileCallListener>> start(Handler handler,
-                                                                       bool with_reads = false);
+                                                                       ReportedCalls reported);
   /// Watched calls of processes that are still there fail from then on.
   ~FileCallListener();
   FileCallListener(const FileCallListener&) = delete;

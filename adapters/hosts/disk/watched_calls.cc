@@ -51,22 +51,24 @@ bool is_ring_of_event_loop(const FileCall& call) {
 
 }  // namespace
 
-WatchedCalls::WatchedCalls(std::string folder, std::string hidden)
-    : path(std::move(folder)), hidden_prefix(std::move(hidden)) {
+WatchedCalls::WatchedCalls(std::string folder, std::string hidden,
+                           std::shared_ptr<OutsideFiles> guard)
+    : path(std::move(folder)), hidden_prefix(std::move(hidden)), outside_(std::move(guard)) {
   std::error_code ignored;
   real_path = std::filesystem::weakly_canonical(path, ignored);
   disk = std::make_unique<DiskModel>(path, hidden_prefix);
-  watch_reads(false);
+  listen_to(ReportedCalls::kAllButReads);
 }
 
-void WatchedCalls::watch_reads(bool watches) {
-  std::unique_ptr<FileCallListener>& wanted = watches ? with_reads_ : without_reads_;
+void WatchedCalls::listen_to(ReportedCalls reported) {
+  std::unique_ptr<FileCallListener>& wanted = listeners_[reported];
   if (wanted == nullptr && why_unwatched.empty()) {
     auto started = FileCallListener::start(
-        [this, watches](const FileCall& call) { return on_call(call, watches); }, watches);
+        [this, reported](const FileCall& call) { return on_call(call, reported); }, reported);
     if (started.has_error()) why_unwatched = started.error().text;
     if (started.has_value()) wanted = *std::move(started);
   }
+  const std::lock_guard lock(mutex);
   listener = wanted.get();
 }
 
@@ -102,7 +104,7 @@ void WatchedCalls::note_interruption() {
 }
 
 void WatchedCalls::find_withdrawn_calls(std::unique_lock<std::mutex>& lock) const {
-  if (is_frozen || !processes.can_be_interrupted()) return;
+  if (is_frozen || listener == nullptr || !processes.can_be_interrupted()) return;
   FileCallListener* const current = listener;
   lock.unlock();
   current->probe();
@@ -121,12 +123,25 @@ void WatchedCalls::note_withdrawn_call() {
   note_interruption();
 }
 
-WatchedCalls::Reply WatchedCalls::on_call(const FileCall& call, bool watches_reads) {
+// The disk is not modelled, but a signal can interrupt these calls too.
+void WatchedCalls::note_unwatched_call(const FileCall& call) {
+  if (call.kind == Kind::kSignalHandler) return processes.note_handler(call);
+  if (call.paths.empty() || call.opens_to_read()) return;
+  const std::optional<std::string> given = TracedThread(call.thread).text_at(call.paths[0].address);
+  if (given && given->starts_with(path)) processes.remember(call.thread);
+}
+
+WatchedCalls::Reply WatchedCalls::on_call(const FileCall& call, ReportedCalls reported) {
   const std::lock_guard lock(mutex);
   if (call.follows_withdrawal) note_withdrawn_call();
+  if (const auto refusal = outside_ ? outside_->refusal_of(call) : std::nullopt) return *refusal;
+  if (reported == ReportedCalls::kOfPaths) {
+    note_unwatched_call(call);
+    return Reply::run();
+  }
   if (const std::optional<Reply> reply = boot.on_call(call)) return *reply;
   if (call.kind == Kind::kDescribeFileSystem || call.kind == Kind::kGetIpcObject ||
-      (call.opens_to_read() && !watches_reads)) {
+      (call.opens_to_read() && reported != ReportedCalls::kAll)) {
     return Reply::run();
   }
   if (!disk && call.kind != Kind::kSignalHandler && call.kind != Kind::kAsyncSetup) {

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <future>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -16,6 +17,7 @@
 #include "adapters/hosts/disk/disk_model.h"
 #include "adapters/hosts/disk/file_call_listener.h"
 #include "adapters/hosts/disk/io_errors.h"
+#include "adapters/hosts/disk/outside_files.h"
 #include "adapters/hosts/disk/store_processes.h"
 #include "adapters/hosts/disk/traced_thread.h"
 #include "adapters/hosts/disk/watched_folder.h"
@@ -27,10 +29,10 @@ namespace causalcheck {
 /// The state of a WatchedFolder, and what becomes of each file call of its processes.
 class WatchedCalls {
  public:
-  WatchedCalls(std::string folder, std::string hidden);
+  WatchedCalls(std::string folder, std::string hidden, std::shared_ptr<OutsideFiles> guard);
 
-  /// Makes later launches report their reads too, or not.
-  void watch_reads(bool watches);
+  /// Makes `listener` one that hears of these calls, or null if this machine gives none.
+  void listen_to(ReportedCalls reported);
   /// Kills what still uses the folder, and waits until its locks are free.
   [[nodiscard]] Result<void> end_processes();
   /// Everything in the folder is durable from here on.
@@ -58,6 +60,7 @@ class WatchedCalls {
   bool refuses_async_io = true;
   bool has_refused_async_io = false;
   bool watches_launches = true;
+  bool watches_reads = false;
   bool keeps_page_cache = false;
   bool has_unwatched = false;  // processes
   bool was_interrupted = false;
@@ -82,14 +85,15 @@ class WatchedCalls {
   IoErrors errors{};
   bool has_failed_call = false;  // of the processes that there are now
   WatchedFolder::Observer observer{};
-  FileCallListener* listener = nullptr;  // of later launches
+  FileCallListener* listener = nullptr;  // of the last launch
 
  private:
   using Reply = FileCallListener::Reply;
   using Kind = FileCall::Kind;
 
   void note_withdrawn_call();
-  [[nodiscard]] Reply on_call(const FileCall& call, bool watches_reads);
+  [[nodiscard]] Reply on_call(const FileCall& call, ReportedCalls reported);
+  void note_unwatched_call(const FileCall& call);
   [[nodiscard]] Reply on_path(const FileCall& call);
   [[nodiscard]] Reply on_descriptor(const FileCall& call);
   [[nodiscard]] Reply on_resize(const FileCall& call, const DiskModel::NodePointer& file,
@@ -123,9 +127,8 @@ class WatchedCalls {
                                    std::uint32_t counts_as);
 
   WriteBackErrors write_backs_{};
-  // They end first.
-  std::unique_ptr<FileCallListener> without_reads_{};
-  std::unique_ptr<FileCallListener> with_reads_{};
+  const std::shared_ptr<OutsideFiles> outside_;                             // or null
+  std::map<ReportedCalls, std::unique_ptr<FileCallListener>> listeners_{};  // they end first
 };
 
 }  // namespace causalcheck

@@ -39,29 +39,36 @@ WatchedFolder::~WatchedFolder() {
 }
 
 Result<std::unique_ptr<WatchedFolder>> WatchedFolder::make(const std::string& path,
+                                                           std::shared_ptr<OutsideFiles> guard,
                                                            std::string hidden_prefix) {
   if (::mkdir(path.c_str(), S_IRWXU) != 0) {
     return Error(ErrorCode::kUnavailable, fmt::format("cannot make the folder {}: {}", path,
                                                       std::generic_category().message(errno)));
   }
   raise_open_file_limit();
-  return std::unique_ptr<WatchedFolder>(
-      new WatchedFolder(std::make_unique<WatchedCalls>(path, std::move(hidden_prefix))));
+  return std::unique_ptr<WatchedFolder>(new WatchedFolder(
+      std::make_unique<WatchedCalls>(path, std::move(hidden_prefix), std::move(guard))));
 }
 
 const std::string& WatchedFolder::path() const { return impl_->path; }
 const std::string& WatchedFolder::why_unwatched() const { return impl_->why_unwatched; }
 
 void WatchedFolder::launch(const std::function<void()>& start) {
+  impl_->listen_to(impl_->watches_reads ? ReportedCalls::kAll : ReportedCalls::kAllButReads);
   if (watches_launches()) return impl_->listener->launch(start);
-  launch_without_syncs(start);
+  launch_guarded([&start] { launch_without_syncs(start); });
   const std::lock_guard lock(impl_->mutex);
   impl_->has_unwatched = true;
 }
 
+void WatchedFolder::launch_guarded(const std::function<void()>& start) {
+  impl_->listen_to(ReportedCalls::kOfPaths);
+  impl_->listener == nullptr ? start() : impl_->listener->launch(start);
+}
+
 bool WatchedFolder::may_interrupt_calls() const {
   const std::lock_guard lock(impl_->mutex);
-  return impl_->processes.can_be_interrupted();
+  return !impl_->has_unwatched && impl_->processes.can_be_interrupted();
 }
 
 void WatchedFolder::send(OwnSignal signal, const std::function<void()>& deliver) {
@@ -95,7 +102,7 @@ bool WatchedFolder::watches_launches() const {
   return impl_->watches_launches && impl_->listener != nullptr;
 }
 
-void WatchedFolder::watch_reads(bool watches) { impl_->watch_reads(watches); }
+void WatchedFolder::watch_reads(bool watches) { impl_->watches_reads = watches; }
 
 void WatchedFolder::slow_down(std::chrono::milliseconds delay, std::uint32_t calls) {
   const std::lock_guard lock(impl_->mutex);

@@ -20,6 +20,7 @@
 
 namespace causalcheck {
 
+class OutsideFiles;
 class WatchedCalls;
 
 /// At which file call a process is killed.
@@ -48,9 +49,11 @@ enum class OwnSignal : std::uint8_t { kStop, kContinue, kTerminate, kKill };
 class WatchedFolder {
  public:
   /// Creates the directory `path`, which must not exist; the caller removes it in the end. Paths in
-  /// messages leave out `hidden_prefix`. Errors: kUnavailable.
-  [[nodiscard]] static Result<std::unique_ptr<WatchedFolder>> make(const std::string& path,
-                                                                   std::string hidden_prefix = {});
+  /// messages leave out `hidden_prefix`. `guard`, unless it is null, sees the calls of all
+  /// launches. Errors: kUnavailable.
+  [[nodiscard]] static Result<std::unique_ptr<WatchedFolder>> make(
+      const std::string& path, std::shared_ptr<OutsideFiles> guard = {},
+      std::string hidden_prefix = {});
   ~WatchedFolder();
   WatchedFolder(const WatchedFolder&) = delete;
   WatchedFolder& operator=(const WatchedFolder&) = delete;
@@ -62,6 +65,8 @@ class WatchedFolder {
 
   /// Runs `start` so that the processes that it starts, and all their descendants, are watched.
   void launch(const std::function<void()>& start);
+  /// The same, but they are only kept from the files of the user.
+  void launch_guarded(const std::function<void()>& start);
   /// Whether later launches are watched, as they are by default. Otherwise nothing can be aimed at
   /// them, they cannot lose power, and their syncs do nothing.
   void watch_launches(bool watches);

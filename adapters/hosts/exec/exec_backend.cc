@@ -4,11 +4,14 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <functional>
 #include <utility>
 
+#include "adapters/hosts/disk/outside_files.h"
 #include "adapters/hosts/exec/exec_session.h"
 #include "adapters/hosts/exec/folder_backend.h"
 #include "adapters/hosts/exec/lock_step/lock_step_backend.h"
+#include "adapters/hosts/exec/store_folder.h"
 #include "adapters/hosts/exec/store_probe.h"
 #include "adapters/hosts/exec/turns_backend.h"
 #include "checker/judge/failure_cause.h"
@@ -40,6 +43,7 @@ constexpr int kHangsInARowMax = 2;
 constexpr const char* kInTurn =
     "the adapter handles one request at a time, so no two operations overlap in it";
 
+/// A store that waits for the guard of the user's files has only `in_folder` in its hello.
 Result<ExecHello> hello_of(ExecChannel& channel, seconds wait) {
   Result<ExecFrame> answer = channel.ask(0, channel.stretched(wait), &hello_line);
   if (answer.has_error()) {
@@ -63,6 +67,8 @@ Result<ExecHello> hello_of(ExecChannel& channel, seconds wait) {
   }
   if (answer->api["needs_s3"].is_true())
     return Error(ErrorCode::kRejected, "the table has the option s3, which does not work here");
+  if (answer->api["needs_guard"].is_true() && channel.setup().outside == nullptr)
+    return ExecHello{.in_folder = true};
   if (!answer->hello) {
     throw AdapterMisuse(
         "the adapter's response to hello lacks \"protocol\" and what it declares; see "
@@ -106,12 +112,20 @@ std::vector<std::string> ExecBackend::nodes() const {
 Result<std::unique_ptr<ExecBackend>> ExecBackend::start(const std::string& spec,
                                                         const std::string& command,
                                                         ChildSetup setup) {
+  if (OutsideFiles::has_guarded(command)) guard_outside_files(command, setup);
   auto channel = std::make_unique<ExecChannel>(spec, command);
-  channel->set_setup(std::move(setup));
+  if (setup.home != nullptr && setup.outside != nullptr)
+    channel->host_store(nullptr, std::bind_front(&OutsideFiles::launch, setup.outside));
+  channel->set_setup(setup);
   if (const Result<bool> started = channel->start(); started.has_error()) return started.error();
   const auto began = std::chrono::steady_clock::now();
   Result<ExecHello> hello = hello_of(*channel, kHelloWait);
   if (hello.has_error()) return hello.error();
+  if (hello->in_folder && setup.home != nullptr && setup.outside == nullptr) {
+    channel.reset();
+    guard_outside_files(command, setup);
+    return start(spec, command, std::move(setup));
+  }
   channel->expect_exits(!hello->api.is_null());  // a run reports the exit of a table
   probe_store(*channel, std::chrono::steady_clock::now() - began, *hello);
   if (ExecChannel& link = *channel; hello->lock_step != nullptr) {

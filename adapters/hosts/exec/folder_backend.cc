@@ -63,8 +63,10 @@ Result<std::unique_ptr<ExecBackend>> FolderBackend::adopt(std::unique_ptr<ExecCh
   if (folder.has_error()) return folder.error();
   if (const std::string& why = (*folder)->why_unwatched(); !why.empty()) {
     std::string& limit = hello.declared.limit;
-    limit += fmt::format("{}no power loss, and no kill at a chosen file call: {}",
-                         limit.empty() ? "" : "; ", why);
+    limit += fmt::format(
+        "{}no power loss, no kill at a chosen file call, and no guard for files outside the "
+        "folder: {}",
+        limit.empty() ? "" : "; ", why);
   }
   return std::unique_ptr<ExecBackend>(
       new FolderBackend(std::move(channel), hello, *std::move(folder), is_self_contained));

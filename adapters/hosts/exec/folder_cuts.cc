@@ -88,7 +88,8 @@ Result<std::unique_ptr<WatchedFolder>> watch_folder_of(ExecChannel& channel) {
   channel.stop();  // it is not watched, so it has to end its helpers itself
   const std::string& home = channel.setup().home->path();
   if (const Result<void> emptied = fill_folder(home, {}); !emptied) return emptied.error();
-  return WatchedFolder::make(home + kWatchedName, std::string(kDataName) + '/');
+  return WatchedFolder::make(home + kWatchedName, channel.setup().outside,
+                             std::string(kDataName) + '/');
 }
 
 FolderCuts::FolderCuts(ExecChannel& process, const ExecHello& hello,
@@ -167,7 +168,11 @@ Result<void> FolderCuts::begin_run(const RunInfo& run) {
 void FolderCuts::close_sound_store() {
   if (!closes_ || process_.end() || may_exit() || has_lost_control()) return;
   static_cast<void>(folder_->disarm());
-  static_cast<void>(close_store(process_.stretched(kCleanCloseWait)));
+  try {
+    static_cast<void>(close_store(process_.stretched(kCleanCloseWait)));
+  } catch (const AdapterMisuse&) {
+    take_down();  // the next request throws it again, and a destructor may be the caller
+  }
 }
 
 void FolderCuts::take_down() {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "adapters/hosts/disk/file_call.h"
+#include "adapters/hosts/disk/outside_files.h"
 #include "adapters/hosts/disk/store_processes.h"
 #include "adapters/hosts/exec/folder_cuts.h"
 #include "adapters/hosts/exec/request_writer.h"
@@ -82,6 +83,7 @@ ImageReading read_store(ExecChannel& process, ExecApi& api, const Result<void>& 
 std::unique_ptr<ImageReader> ImageReader::beside(const ExecChannel& original, const ExecApi& api) {
   ChildSetup setup = setup_with_folder();
   if (setup.home == nullptr) return nullptr;
+  guard_outside_files(original.command(), setup);
   setup.variables.insert(original.setup().variables.begin(), original.setup().variables.end());
   return std::unique_ptr<ImageReader>(new ImageReader(original, std::move(setup), api));
 }
@@ -93,7 +95,9 @@ ImageReader::ImageReader(const ExecChannel& original, ChildSetup setup, const Ex
       api_(process_, api.api_offer()) {
   api_.share_store_of(api);
   process_.set_setup(std::move(setup));
-  process_.host_store(&gate_, &launch_without_syncs);
+  process_.host_store(&gate_, [this](const std::function<void()>& start) {
+    process_.setup().outside->launch([&start] { launch_without_syncs(start); });
+  });
 }
 
 ImageReader::~ImageReader() { static_cast<void>(stop()); }  // nobody is left to hear of an error

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "adapters/hosts/exec/store_folder.h"
 #include "adapters/support/servers/programs.h"
 #include "harness/support/text/shell_word.h"
 
@@ -18,6 +19,7 @@ Result<std::unique_ptr<ExecBackend>> start_over_s3(const std::string& spec,
                  "where OpenSSL and pugixml are installed");
   }
   setup.may_start_slowly = true;
+  setup.variables[kUnguardedVariable] = "";  // the endpoint refuses a store in a folder
   return ExecBackend::start(
       spec,
       "exec " + shell_word(program->string()) + " -- " + shell_word(in_place_of_shell(command)),

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "adapters/hosts/disk/boot_state.h"
+#include "adapters/hosts/disk/outside_files.h"
 #include "harness/support/files/folders.h"
 #include "harness/support/files/temporary_folder.h"
 
@@ -21,7 +22,7 @@ ChildSetup setup_with_folder() {
   const std::string data =
       std::filesystem::absolute(home->path() + kWatchedName + '/' + kDataName, error);
   if (error || !make_folders(data)) return {};
-  ChildSetup setup{.variables = {{"CAUSALCHECK_FOLDER", data}},
+  ChildSetup setup{.variables = {{"CAUSALCHECK_FOLDER", data}, {kUnguardedVariable, "1"}},
                    .home = std::make_shared<TemporaryFolder>(*std::move(home)),
                    .earlier_ipc_objects = ipc_objects()};
   // Reports are looked for on standard error.
@@ -32,6 +33,12 @@ ChildSetup setup_with_folder() {
     setup.variables[name] = std::string(options) + ":log_path=stderr";
   }
   return setup;
+}
+
+void guard_outside_files(const std::string& command, ChildSetup& setup) {
+  setup.variables[kUnguardedVariable] = "";
+  if (setup.home != nullptr && setup.outside == nullptr)
+    setup.outside = std::make_shared<OutsideFiles>(command, setup.home->path());
 }
 
 }  // namespace causalcheck

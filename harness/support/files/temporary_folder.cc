@@ -137,8 +137,9 @@ Result<TemporaryFolder> TemporaryFolder::make_in(const std::string& place,
     const Lock taken = take(lock);
     // Somebody came before the lock did, and took it for abandoned.
     if (taken == Lock::kOthers) continue;
-    // First, for they may have filled the disk.
-    remove_abandoned(place, owner_of(lock));
+    // First, for they may have filled the disk. The process of a store leaves that to its parent,
+    // since it may not change older files.
+    if (std::getenv("CAUSALCHECK_FOLDER") == nullptr) remove_abandoned(place, owner_of(lock));
     const bool made = make_folder(path, owner_of(lock));
     const int error = errno;
     // Where files cannot be locked nobody could tell that it has an owner: it is left alone.

@@ -295,6 +295,8 @@ class _ApiAdapter(_Adapter):
     def greeting(self) -> _Json:
         if self.needs_s3 and not self.s3_name:  # a store would find the user's own bucket
             return {"api": {"needs_s3": True}}
+        if self.is_in_folder and os.environ.get("CAUSALCHECK_UNGUARDED"):  # or the user's own files
+            return {"api": {"needs_guard": True}}
         store = self.new_store({})
         self.is_described = True
         offer = self.offer_of(store)
