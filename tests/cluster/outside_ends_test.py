@@ -91,3 +91,20 @@ class OutsideEnds(ClusterTest):
             self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": toy, "events": 30,
                                                 "faults": ["crash"], "long_fault": fault}))
             self.sh("causalcheck replay plan.json --times 1 --call-timeout 1s --stall-timeout 2s", code)
+
+
+class Signals(ClusterTest):
+    """A signal ends a campaign with its exit code, although the store never starts."""
+
+    def expect_end(self, backend: str) -> None:
+        campaign = self.start(f"causalcheck fuzz {backend} --time 10m")
+        self.wait_until((self.folder / "began").exists)
+        campaign.terminate()
+        self.assertEqual(campaign.wait(), 143, self.read("said"))
+        self.assertIn("interrupted", self.read("said"))
+
+    def test_an_adapter_that_hangs(self) -> None:
+        self.expect_end("'exec:touch began; sleep 1000'")
+
+    def test_a_node_that_does_not_listen(self) -> None:
+        self.expect_end(self.toy(nodes=1, start="touch began; exec sleep 1000", start_timeout="10m"))

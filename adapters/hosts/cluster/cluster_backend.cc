@@ -20,6 +20,14 @@ namespace {
 constexpr Time kShortestCatchUp = std::chrono::seconds(30);
 constexpr Time kProbeWait = std::chrono::seconds(5);
 constexpr Time kWriteBehindWait = std::chrono::seconds(2);
+// Each of these kills a node, may make it exit, or takes its files.
+constexpr FaultSet kFaultsThatEndNodes{
+    FaultKind::kCrash,   FaultKind::kPowerLoss,  FaultKind::kIoError, FaultKind::kShutdown,
+    FaultKind::kUpgrade, FaultKind::kMembership, FaultKind::kDiskLoss};
+
+std::string why_no_kills(const std::string& veto) {
+  return "no node is killed, since " + veto + "; keep all data of the servers in {data}";
+}
 
 }  // namespace
 
@@ -27,27 +35,55 @@ constexpr Time kWriteBehindWait = std::chrono::seconds(2);
 // calls.
 Result<void> ClusterBackend::start(bool watched) {
   const bool finds_facts = file_.simulate && !facts_.veto;
-  const Result<void> started = start_once(watched);
-  if (started.has_error() || !(finds_facts || data_probe_.awaits_next_cluster())) return started;
-  remove_keys();
-  // A server may save its data only when it is shut down.
-  for (std::size_t node = 0; data_probe_.awaits_next_cluster() && node < file_.nodes; ++node)
-    static_cast<void>(nodes_->shut_down(node, kWriteBehindWait));
-  return start_once(watched ||
-                    (finds_facts && facts_.traits.kinds.contains(FaultKind::kPowerLoss)));
+  Result<void> started = start_once(watched);
+  if (started.has_value() && (finds_facts || data_probe_.awaits_next_cluster())) {
+    started =
+        start_once(watched || (finds_facts && facts_.traits.kinds.contains(FaultKind::kPowerLoss)));
+  }
+  if (!saved_file_) return started;
+  stop();
+  return Error(ErrorCode::kUnavailable,
+               outside_file_text("changed, when it stopped,", *saved_file_));
+}
+
+// In real time, a plain adapter has no probe. Its keys are its own.
+bool ClusterBackend::is_disposable() const {
+  if (facts_.veto) return facts_.veto->empty();
+  return !file_.simulate && served_probe_ != 0 && facts_.api_offer.is_null();
+}
+
+void ClusterBackend::stop() {
+  if (nodes_ == nullptr) return;
+  nodes_->declare_disposable(is_disposable());
+  const std::shared_ptr<OutsideFiles> outside = nodes_->outside();
+  program_.reset();
+  nodes_.reset();
+  if (!saved_file_) saved_file_ = outside->saved_file();
 }
 
 Result<void> ClusterBackend::start_once(bool watched) {
   has_seen_clean_exit_ =
       has_seen_clean_exit_ || (has_lost_node() && !has_ended_from_outside() && !has_told_failure_);
-  program_.reset();
-  nodes_.reset();
+  stop();
   has_had_fault_ = is_spent_ = is_upgraded_ = may_be_damaged_ = false;
   const std::uint64_t earlier_probe = served_probe_;
   Result<std::unique_ptr<ClusterNodes>> started =
-      ClusterNodes::start(file_, watched, watches_reads_);
+      ClusterNodes::start(file_, watched, watches_reads_, is_disposable());
   if (started.has_error()) return started.error();
   nodes_ = *std::move(started);
+  Result<void> done;
+  try {
+    done = begin_service(watched, earlier_probe);
+  } catch (const AdapterMisuse& misuse) {
+    done = Error(ErrorCode::kUnavailable, misuse.what());
+  }
+  if (const auto objection = nodes_->outside()->objection())
+    done = Error(ErrorCode::kUnavailable, *objection);
+  if (done.has_error()) stop();
+  return done;
+}
+
+Result<void> ClusterBackend::begin_service(bool watched, std::uint64_t earlier_probe) {
   Result<void> done = start_program();
   if (done.has_value()) take_declaration();
   if (done.has_value()) done = decide_ownership(earlier_probe);
@@ -58,9 +94,6 @@ Result<void> ClusterBackend::start_once(bool watched) {
                                           }) ||
                       facts_.uses_proxy;
   if (done.has_value() && watched && !facts_.data_elsewhere) done = locate_data(earlier_probe);
-  if (done.has_value()) return done;
-  program_.reset();
-  nodes_.reset();
   return done;
 }
 
@@ -87,6 +120,10 @@ Result<void> ClusterBackend::decide_ownership(std::uint64_t earlier_probe) {
     if (!is_open) facts_.veto = veto;
   }
   api.veto_disposable(facts_.veto.value_or(kUndecided));
+  if (facts_.veto && !facts_.veto->empty()) {
+    facts_.traits.kinds = facts_.traits.kinds - kFaultsThatEndNodes;
+    add_limit(why_no_kills(*facts_.veto));
+  }
   return {};
 }
 
@@ -95,27 +132,27 @@ Result<void> ClusterBackend::start_program() {
   SteadyRuntime clock;
   const Time failover = file_.failover.value_or(FailoverTraits{}.failover);
   RetryPauses retries(clock, std::min(file_.start_timeout, kProbeWait + 2 * failover));
-  const std::string name = scrub_script(file_.adapter);
-  try {
-    while (true) {
-      auto started = start_adapter();
-      if (started.has_value()) {
-        program_ = *std::move(started);
-        return {};
-      }
-      if (const auto dead = nodes_->died()) return Error(ErrorCode::kUnavailable, *dead);
-      if (!process_is_interrupted && retries.pause()) continue;
-      return Error(ErrorCode::kUnavailable,
-                   fmt::format("the adapter '{}': {}", name, scrub_secrets(started.error().text)));
+  while (true) {
+    auto started = start_adapter();
+    if (started.has_value()) {
+      program_ = *std::move(started);
+      return {};
     }
-  } catch (const AdapterMisuse& misuse) {
-    return Error(ErrorCode::kUnavailable, misuse.what());
+    if (const auto dead = nodes_->died()) return Error(ErrorCode::kUnavailable, *dead);
+    if (!process_is_interrupted && retries.pause()) continue;
+    return Error(ErrorCode::kUnavailable,
+                 fmt::format("the adapter '{}': {}", scrub_script(file_.adapter),
+                             scrub_secrets(started.error().text)));
   }
 }
 
 Result<std::unique_ptr<ExecBackend>> ClusterBackend::start_adapter() const {
   return ExecBackend::start(scrub_script(file_.adapter), nodes_->adapter_command(),
-                            {.may_start_slowly = true});
+                            {.may_start_slowly = true, .outside = nodes_->outside()});
+}
+
+void ClusterBackend::add_limit(const std::string& text) {
+  facts_.declared.limit.append(facts_.declared.limit.empty() ? "" : "; ").append(text);
 }
 
 void ClusterBackend::take_declaration() {
@@ -125,9 +162,6 @@ void ClusterBackend::take_declaration() {
   facts_.near_misses = program_->near_misses();
   facts_.gaps = program_->gaps();
   facts_.why_no_cuts = nodes_->why_no_cuts();
-  const auto add_limit = [this](const std::string& text) {
-    facts_.declared.limit.append(facts_.declared.limit.empty() ? "" : "; ").append(text);
-  };
   if (program_->nodes().size() < nodes().size()) {
     add_limit("the adapter's hello lists no nodes, so its final reads may all ask the same one");
   }
@@ -254,6 +288,8 @@ void ClusterBackend::expect_faults(FaultSet kinds, bool is_replay) {
 }
 
 Result<void> ClusterBackend::reset(const RunInfo& run) {
+  if (const auto objection = nodes_ == nullptr ? std::nullopt : nodes_->outside()->objection())
+    throw AdapterMisuse(*objection);
   if (const auto late = has_told_failure_ ? std::nullopt : exit_after_fault())
     return Error(ErrorCode::kUnavailable, late->text);
   {
@@ -280,6 +316,8 @@ Result<void> ClusterBackend::reset(const RunInfo& run) {
   }
   has_told_failure_ = false;
   if (ready.has_error()) return ready;
+  if (facts_.veto && !facts_.veto->empty() && !(expected_ & kFaultsThatEndNodes).empty())
+    throw AdapterMisuse(why_no_kills(*facts_.veto));
   for (std::size_t i = 0; i < file_.nodes; ++i) {
     nodes_->data(i).forget_interruption();
     nodes_->data(i).forget_sites();
@@ -357,6 +395,8 @@ std::optional<std::string> ClusterBackend::went_down() const {
 }
 
 std::optional<std::string> ClusterBackend::interference() const {
+  if (auto objection = nodes_ == nullptr ? std::nullopt : nodes_->outside()->objection())
+    return objection;
   for (std::size_t i = 0; nodes_ != nullptr && i < file_.nodes; ++i) {
     if (std::optional<std::string> why = nodes_->data(i).interruption()) return why;
   }
@@ -426,6 +466,7 @@ std::vector<ServerLog> ClusterBackend::server_logs() const {
 
 FaultPowers ClusterBackend::fault_powers(FaultPowers own) {
   if (!facts_.traits.kinds.contains(FaultKind::kPowerLoss)) own.power = nullptr;
+  if (!facts_.traits.kinds.contains(FaultKind::kCrash)) own.crash = nullptr;
   own.no_partitions = facts_.why_no_cuts;
   own.no_disk_faults = facts_.why_unwatched;
   if (!facts_.uses_proxy) own.proxied = nullptr;

@@ -63,6 +63,9 @@ class ClusterBackend : public Backend,
   /// another backend of that file, the first `reset` can do the `start`.
   explicit ClusterBackend(ClusterFile file, ClusterFacts facts = {})
       : file_(std::move(file)), facts_(std::move(facts)) {}
+  ~ClusterBackend() override { stop(); }
+  ClusterBackend(const ClusterBackend&) = delete;
+  ClusterBackend& operator=(const ClusterBackend&) = delete;
   [[nodiscard]] const ClusterFile& file() const { return file_; }
   [[nodiscard]] const ClusterFacts& facts() const { return facts_; }
 
@@ -110,10 +113,11 @@ class ClusterBackend : public Backend,
   [[nodiscard]] std::vector<ServerLog> server_logs() const override;
   [[nodiscard]] std::optional<std::string> blind_spot() const override;
 
-  /// Removes the keys of the last run, if the cluster is not disposable.
-  void remove_keys() {
-    if (program_ != nullptr && program_->api().has_left_keys()) program_->api().remove_keys();
-  }
+  /// Whether the servers are known to hold no data but ours.
+  [[nodiscard]] bool is_disposable() const;
+  /// Ends the program and the nodes. Unless they are disposable, it removes the last run's keys
+  /// first, and the nodes get time to save their data.
+  void stop();
 
   [[nodiscard]] Time reset_limit() const override;
   [[nodiscard]] Time recovery_limit() const override;
@@ -164,9 +168,11 @@ class ClusterBackend : public Backend,
 
  private:
   [[nodiscard]] Result<void> start_once(bool watched);
+  [[nodiscard]] Result<void> begin_service(bool watched, std::uint64_t earlier_probe);
   [[nodiscard]] Result<void> start_program();
   [[nodiscard]] Result<void> decide_ownership(std::uint64_t earlier_probe);
   [[nodiscard]] Result<std::unique_ptr<ExecBackend>> start_adapter() const;
+  void add_limit(const std::string& text);
   void take_declaration();
   [[nodiscard]] Result<void> await(const std::function<Result<void>()>& is_served);
   [[nodiscard]] Result<void> await_service();
@@ -205,6 +211,7 @@ class ClusterBackend : public Backend,
   std::unique_ptr<ClusterNodes> nodes_{};  // both are null after a `start` that failed
   std::unique_ptr<ExecBackend> program_{};
   ClusterProbe data_probe_{};
+  std::optional<std::string> saved_file_{};  // of the user's, which a node changed when it stopped
   PowerCut total_loss_{};
   std::uint64_t probes_ = 0;
   std::uint64_t served_probe_ = 0;  // the last one that succeeded

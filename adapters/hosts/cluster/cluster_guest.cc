@@ -19,6 +19,7 @@ namespace {
 
 GuestReply find_facts(ClusterBackend& cluster) {
   const Result<void> started = cluster.start();
+  if (!cluster.is_disposable()) cluster.stop();  // the exit would kill it
   return started ? GuestReply{.facts = cluster.facts()} : GuestReply{.error = started.error().text};
 }
 
@@ -51,7 +52,7 @@ std::vector<GuestReply::Log> logs_of(const ClusterBackend& cluster) {
   run.network_log = runner.network_log();
   if (const FaultTimeline* const timeline = runner.fault_timeline()) run.timeline = *timeline;
   reply.logs = logs_of(cluster);
-  cluster.remove_keys();
+  if (!cluster.is_disposable()) cluster.stop();
   reply.secrets = known_secrets();
   exit_with(reply);
 }

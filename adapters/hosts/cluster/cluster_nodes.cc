@@ -36,6 +36,7 @@ constexpr int kPollsAfterAnErrorMax = 100;
 constexpr int kInitRetryMs = 200;
 constexpr const char* kUpgradedSuffix = ".upgraded";
 constexpr std::chrono::seconds kVersionWait{10};
+constexpr std::chrono::seconds kGentleStopWait{10};
 
 // `PROGRAM --version` for the first word of `start`. Empty for a script, which may take that for
 // the order to start.
@@ -117,7 +118,7 @@ std::optional<std::filesystem::path> place_for_durable_data() {
 }
 
 Result<std::unique_ptr<ClusterNodes>> ClusterNodes::start(const ClusterFile& file, bool watched,
-                                                          bool watches_reads) {
+                                                          bool watches_reads, bool are_disposable) {
   Result<ServerFolder> folder =
       ServerFolder::make("cluster", watched ? place_for_durable_data().value_or("") : "");
   if (folder.has_error()) return folder.error();
@@ -125,6 +126,7 @@ Result<std::unique_ptr<ClusterNodes>> ClusterNodes::start(const ClusterFile& fil
   if (plain.has_error()) return plain.error();
   std::unique_ptr<ClusterNodes> nodes(
       new ClusterNodes(file, watched, watches_reads, *std::move(folder), *std::move(plain)));
+  nodes->declare_disposable(are_disposable);
   const std::string& path = nodes->set_.folder.path();
   std::vector<NodePlace>& places = nodes->places_ = places_of(file);
   Result<std::unique_ptr<ClusterNetwork>> network =
@@ -145,6 +147,8 @@ Result<std::unique_ptr<ClusterNodes>> ClusterNodes::start(const ClusterFile& fil
   for (std::size_t i = 0; i < places.size() && done.has_value(); ++i) done = nodes->launch(i);
   for (std::size_t i = 0; i < places.size() && done.has_value(); ++i) done = nodes->await_port(i);
   if (done.has_value() && !file.init.empty()) done = nodes->run_until_done("init", file.init, {});
+  if (const auto objection = nodes->outside_->objection())
+    return Error(ErrorCode::kUnavailable, *objection);
   if (done.has_error()) {
     const bool has_refused =
         std::ranges::any_of(nodes->data_, &WatchedFolder::has_refused_async_io);
@@ -156,6 +160,25 @@ Result<std::unique_ptr<ClusterNodes>> ClusterNodes::start(const ClusterFile& fil
   // Without it, faults of clients act above the adapter, and the summary says so.
   if (auto proxy = ClientProxy::start(*nodes->network_, places)) nodes->proxy_ = *std::move(proxy);
   return nodes;
+}
+
+// The servers end before whatever watches their folders.
+ClusterNodes::~ClusterNodes() {
+  if (!are_disposable_) outside_->let_save_during([this] { stop_gently(); });
+  set_.servers.clear();
+}
+
+// An interrupt does not shorten this wait, since the data may be the user's.
+void ClusterNodes::stop_gently() {
+  const auto until = std::chrono::steady_clock::now() + kGentleStopWait;
+  for (std::size_t node = 0; node < set_.servers.size(); ++node) {
+    static_cast<void>(resume(node));  // it fails for one that has exited
+    data(node).send(OwnSignal::kTerminate, [&] { server(node).ask_to_exit(); });
+  }
+  for (const std::unique_ptr<Server>& one : set_.servers) {
+    while (!one->processes().empty() && std::chrono::steady_clock::now() < until)
+      ::poll(nullptr, 0, kPortPollMs);
+  }
 }
 
 // The placeholders were checked when the file was read. A password may have one in it.
@@ -187,7 +210,10 @@ Result<void> ClusterNodes::set_up(std::size_t node) {
   }
   const std::string& setup = place.role == nullptr ? file_.setup : place.role->setup;
   if (setup.empty()) return {};
-  const auto ran = run_to_exit(command("setup", expanded(setup, node), node), file_.start_timeout);
+  Result<std::string> ran;
+  outside_->launch([&] {
+    ran = run_to_exit(command("setup", expanded(setup, node), node), file_.start_timeout);
+  });
   if (ran.has_value()) return {};
   return Error(ErrorCode::kUnavailable,
                fmt::format("\"setup\" of {} {}", place.name, ran.error().text));
@@ -217,7 +243,7 @@ Result<void> ClusterNodes::empty_disk(std::size_t node) {
 Result<void> ClusterNodes::launch(std::size_t node) {
   const NodePlace& place = places_[node];
   Result<std::unique_ptr<WatchedFolder>> folder =
-      WatchedFolder::make(set_.folder.path() + '/' + place.name);
+      WatchedFolder::make(set_.folder.path() + '/' + place.name, outside_);
   if (folder.has_error()) return folder.error();
   data_.push_back(*std::move(folder));
   if (Result<void> ready = set_up(node); ready.has_error()) return ready;
@@ -231,7 +257,7 @@ Result<void> ClusterNodes::launch(std::size_t node) {
     data(node).watch_reads(watches_reads_);
     data(node).launch(run);
   } else {
-    run();
+    data(node).launch_guarded(run);
   }
   if (server.has_error()) return server.error();
   set_.servers.push_back(*std::move(server));

@@ -14,6 +14,7 @@
 #include "adapters/hosts/cluster/cluster_file.h"
 #include "adapters/hosts/cluster/cluster_network.h"
 #include "adapters/hosts/cluster/plain_path.h"
+#include "adapters/hosts/disk/outside_files.h"
 #include "adapters/hosts/disk/watched_folder.h"
 #include "adapters/support/servers/server_nodes.h"
 
@@ -44,15 +45,19 @@ class ClusterNodes {
  public:
   /// Runs `setup` and `start` on each node, waits for the ports, and runs `init`. `file` outlives
   /// this object. Only `watched` nodes can lose their power, which slows their file calls. With
-  /// `watches_reads`, their reads can fail too.
+  /// `watches_reads`, their reads can fail too. Unless they `are_disposable`, they get SIGTERM
+  /// and time to exit in the end.
   /// Errors: kUnavailable, with the command's last output.
   [[nodiscard]] static Result<std::unique_ptr<ClusterNodes>> start(const ClusterFile& file,
-                                                                   bool watched,
-                                                                   bool watches_reads);
-  // The servers end before whatever watches their folders.
-  ~ClusterNodes() { set_.servers.clear(); }
+                                                                   bool watched, bool watches_reads,
+                                                                   bool are_disposable);
+  ~ClusterNodes();
   ClusterNodes(const ClusterNodes&) = delete;
   ClusterNodes& operator=(const ClusterNodes&) = delete;
+
+  void declare_disposable(bool are_disposable) { are_disposable_ = are_disposable; }
+  /// Keeps `setup` and the servers from the user's files.
+  [[nodiscard]] const std::shared_ptr<OutsideFiles>& outside() const { return outside_; }
 
   /// The nodes, and then those of the roles.
   [[nodiscard]] const std::vector<NodePlace>& places() const { return places_; }
@@ -120,8 +125,10 @@ class ClusterNodes {
         watched_(watched),
         watches_reads_(watches_reads),
         set_{std::move(folder)},
-        plain_(std::move(plain)) {}
+        plain_(std::move(plain)),
+        outside_(std::make_shared<OutsideFiles>(file.text, set_.folder.path())) {}
 
+  void stop_gently();
   [[nodiscard]] Server& server(std::size_t node) const { return *set_.servers[node]; }
   [[nodiscard]] bool has_exited(std::size_t node) const;
   [[nodiscard]] Result<void> launch(std::size_t node);
@@ -139,6 +146,8 @@ class ClusterNodes {
   const bool watches_reads_;
   ServerNodes set_;
   const PlainPath plain_;  // to the folder of `set_`
+  const std::shared_ptr<OutsideFiles> outside_;
+  bool are_disposable_ = false;
   std::vector<std::unique_ptr<WatchedFolder>> data_{};
   std::unique_ptr<ClusterNetwork> network_{};
   std::unique_ptr<ClientProxy> proxy_{};  // or null

@@ -44,7 +44,8 @@ void add_wider(const Choices& choices, const TableOffer& offer, std::vector<Choi
 }  // namespace
 
 std::string ClusterProbe::look_into(ExecBackend& program, const RunInfo& run, bool always_marks) {
-  if (awaits_next_cluster()) return has_kept_a_mark(program, run) ? kDataOutliveClusters : "";
+  if (std::exchange(awaits_next_cluster_, false))
+    return has_kept_a_mark(program, run) ? kDataOutliveClusters : "";
   const bool is_first = !std::exchange(has_probed_choices_, true);
   const SendCalls send = sender_to(program);
   std::vector<Choices> all(1), in_doubt;
@@ -53,17 +54,16 @@ std::string ClusterProbe::look_into(ExecBackend& program, const RunInfo& run, bo
     const std::optional<StoreAccess> store = open_with(choices, program, run);
     if (!store) continue;
     if (is_first) add_wider(choices, store->offer, all);
-    bool is_harmless = !reaches_other_runs(store->offer);  // as long as each run has its own keys
-    if (!is_harmless) {
-      const Result<ForeignData> found =
-          look_for_data(*store, spaces_of_runs(store->offer), {}, send);
-      if (found.has_value() && found->exceeds_all_probes) {
-        return "a new cluster holds data that the test did not write";
-      }
-      is_harmless = found.has_value() && found->covers_keys && found->sign.empty();
-    }
-    if (is_first && (always_marks || !is_harmless)) in_doubt.push_back(choices);
+    // The first probe has seen the data that outlive a cluster. Later ones only keep a `clear`
+    // from data that have arrived since.
+    if (!is_first && !reaches_other_runs(store->offer)) continue;
+    const Result<ForeignData> found = look_for_data(*store, spaces_of_runs(store->offer), {}, send);
+    if (found.has_value() && found->exceeds_all_probes)
+      return "a new cluster holds data that the test did not write";
+    const bool is_empty = found.has_value() && found->covers_keys && found->sign.empty();
+    if (is_first && (always_marks || !is_empty)) in_doubt.push_back(choices);
   }
+  awaits_next_cluster_ = !in_doubt.empty();
   for (const Choices& choices : in_doubt) {
     const std::optional<StoreAccess> store = open_with(choices, program, run);
     const std::string name = fresh_name(std::to_string(marks_.size()));

@@ -89,6 +89,7 @@ Result<std::unique_ptr<Backend>> SimulatedCluster::make(const ClusterFile& file,
     SimulatedRequest done =
         simulate_cluster(file, path, named, {}, 0, [] { return !process_is_interrupted; });
     const std::string advice = real_time_advice(file, path);
+    if (process_is_interrupted) return Error(ErrorCode::kUnavailable, "interrupted");
     if (!done.reply) return Error(ErrorCode::kUnavailable, why_not_simulated(done.outcome, advice));
     if (!done.reply->error.empty()) {
       const std::string doubt = deviations_text(done.outcome, advice);
