@@ -400,6 +400,7 @@ causalcheck_add_library(
     support/current_exception.cc support/current_exception.h
     support/given_variables.cc support/given_variables.h
     support/machine_limits.cc support/machine_limits.h
+    support/percent_escapes.cc support/percent_escapes.h
     support/refusal.h
     support/result.cc support/result.h
     support/scope_end.h
@@ -541,4 +542,4 @@ set_source_files_properties(support/version.cc PROPERTIES
   COMPILE_DEFINITIONS CAUSALCHECK_VERSION="${PROJECT_VERSION}"
   INCLUDE_DIRECTORIES ${CMAKE_CURRENT_BINARY_DIR})
 
-causalcheck_forward_moved_headers(harness ${CMAKE_CURRENT_SOURCE_DIR}/compat/moved_headers.txt)
+causalcheck_add_header_aliases(harness)

@@ -22,6 +22,7 @@
 #include "harness/support/files/file_name.h"
 #include "harness/support/files/files.h"
 #include "harness/support/files/folders.h"
+#include "harness/support/given_variables.h"
 #include "harness/support/secret_pieces.h"
 #include "harness/support/secrets.h"
 #include "harness/workload/plan/plan_file.h"
@@ -94,7 +95,7 @@ std::string judging_flags(const PlanOptions& plan, const SettingsOverride& setti
   }
   if (plan.file_system != FileSystem::kJournal) add("file-system", to_string(plan.file_system));
   if (!plan.long_faults.asked.empty()) add("long-faults", plan.long_faults.asked);
-  for (const auto& [name, value] : plan.environment) add("env", name + '=' + value);
+  for (const auto& [name, value] : plan.environment) add("env", variable_flag(name, value));
   if (settings.reads) add("reads", to_string(*settings.reads));
   if (settings.slots) add("slots", to_string(*settings.slots));
   if (settings.scope) add("scope", to_string(*settings.scope));

@@ -217,12 +217,12 @@ class ScopedEnvironment {
   }
 
   /// Sets the variables of `saved` to which `campaign` does not give the same value.
-  /// Errors: one holds a password that this process was not given.
+  /// Errors: one was saved by name, and is not set.
   Attempt<void> set(const Environment& saved, const Environment& campaign) {
     for (const auto& [name, value] : saved) {
       if (campaign.contains(name) && campaign.at(name) == value) continue;
       note_given_variable(name);
-      const Result<std::string> whole = reveal_secrets(value);
+      const Result<std::string> whole = value_for_replay(name, value);
       if (!whole) return Refusal::because(whole.error().text);
       const char* const now = std::getenv(name.c_str());
       if (now != nullptr && now == *whole) continue;

@@ -15,6 +15,9 @@
 #include <sstream>
 #include <vector>
 
+#include "harness/support/given_variables.h"
+#include "harness/support/percent_escapes.h"
+
 namespace causalcheck {
 namespace {
 
@@ -453,6 +456,19 @@ std::vector<std::string> values_of(std::string_view word, std::string_view scrip
   return values;
 }
 
+/// The passwords in the value of a variable that holds a URL or a connection string, each also as
+/// a client decodes it.
+void add_passwords_in(std::string_view value, std::vector<std::string>& known) {
+  constexpr std::size_t kAddressBytesMax = 1000;  // this runs often, and lists of colours are long
+  if (value.size() > kAddressBytesMax || value.find_first_of("@=") == std::string_view::npos)
+    return;
+  SecretFinder finder(value, SecretSource::kSpec);
+  while (const std::optional<SecretFinder::Span> span = finder.next()) {
+    known.emplace_back(value.substr(span->begin, span->end - span->begin));
+    if (known.back().contains('%')) known.push_back(without_percent_escapes(known.back()));
+  }
+}
+
 /// As `known_secrets`. With `text`, those that it lacks may be missing.
 std::vector<std::string> secrets_for(std::optional<std::string_view> text) {
   std::vector<std::string> known;
@@ -466,9 +482,11 @@ std::vector<std::string> secrets_for(std::optional<std::string_view> text) {
     const std::size_t equals = variable.find('=');
     const std::string_view value = variable.substr(equals + 1);
     if (value.size() < kScrubbedLengthLeast) continue;
+    add_passwords_in(value, known);
     const bool has_lines = value.contains('\n');
     if (text && !has_lines && !text->contains(value)) continue;  // a shortcut
-    if (names_secret_variable(variable.substr(0, equals)) && !is_harmless(value))
+    const std::string_view name = variable.substr(0, equals);
+    if ((names_secret_variable(name) && !is_harmless(value)) || may_be_key(name, value))
       known.emplace_back(value);
   }
   for (std::size_t i = 0, count = known.size(); i < count; ++i) {

@@ -56,7 +56,7 @@ class Sites(VirtualTimeTest):
     def test_a_failure_at_a_site_shrinks_to_one_fault_and_replays(self):
         violation = self.sweep("log-write", "io-error", 1, f"{UNTIMED} --shrink-runs 30 --confirm-time 0", simulate=True)["violations"][0]
         self.assertEqual(violation["shrunk"]["faults"], 1)
-        self.assertIn("write of log", self.sh(f"causalcheck replay {violation['shrunk']['artifact']} --times 1", 1))
+        self.assertIn("write of log", self.sh(f"causalcheck replay {violation['shrunk']['artifact']} --times 1 --env TOY=log-write", 1))
 
     def test_a_default_budget_goes_on_for_the_sites_and_a_count_names_the_rest(self):
         fuzz = f"fuzz {self.engine()} --seed 1 --vary keys --events 240 --faults power-loss,shutdown --jobs 1 {FIND_ONLY}"

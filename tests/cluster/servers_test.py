@@ -79,7 +79,7 @@ class Faults(ServerTest):
         flags = f"{self.table()} --faults slow-disk,crash --seed 2 --vary none {FIND_ONLY}"
         self.result(f"fuzz {flags} --runs 2")
         found = self.result(f"fuzz {flags} --runs 150 --env TOY=replies-when-slow", 1)["violations"][0]
-        self.sh(f"causalcheck replay {found['artifact']} --times 1 || test $? -le 2")  # the timing may differ, but the file has to open
+        self.sh(f"causalcheck replay {found['artifact']} --env TOY=replies-when-slow --times 1 || test $? -le 2")  # the timing may differ, but the file has to open
 
     def test_an_upload_is_cut_midway(self) -> None:
         self.needs_namespaces()
@@ -120,7 +120,7 @@ class Overlap(ServerTest):
 class Waiting(ServerTest):
     def test_a_replay_shows_progress_and_ctrl_c_prints_its_tally(self) -> None:
         result = self.result(f"fuzz {self.table()} --env VERSION=forgets --faults crash --seed 1 --runs 20 --vary none {FIND_ONLY}", 1)
-        replay = self.start(f"causalcheck replay {result['violations'][0]['artifact']} --times 1000")
+        replay = self.start(f"causalcheck replay {result['violations'][0]['artifact']} --env VERSION=forgets --times 1000")
         self.wait_until(lambda: " of 1000, " in self.read("said") and " 0 failed so far" not in self.read("said").splitlines()[-1])
         replay.send_signal(signal.SIGINT)
         self.wait_until(lambda: replay.poll() is not None)

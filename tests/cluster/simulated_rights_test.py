@@ -21,7 +21,7 @@ class Environment(VirtualTimeTest):
         self.write("scripts/n1.sh", '. "$(dirname "$0")/inner.sh"; env >seen')
         self.write("scripts/inner.sh", ': "$TMUX_PANE" "$TMPDIR"')
         kept = OF_A_JOB | {"TMUX_PANE": "%1", "DISPLAY": ":0", "TMPDIR": self.env["TMPDIR"], "COLUMNS": "80"}
-        self.env |= kept | {"SSH_TTY": "/dev/pts/1"}
+        self.env |= kept | {"SSH_TTY": "/dev/pts/1", "CAUSALCHECK_WRITABLE": str(self.folder / "seen")}
         self.sh(f"causalcheck fuzz {self.table(setup=': $DISPLAY; sh scripts/{name}.sh')} {ONE_RUN} --env COLUMNS")
         seen = dict(line.partition("=")[::2] for line in self.read("seen").splitlines())
         self.assertEqual({name: seen.get(name) for name in [*kept, "SSH_TTY"]}, kept | {"SSH_TTY": None})
@@ -60,12 +60,12 @@ class Secrets(VirtualTimeTest):
 
         for name in OF_A_JOB:
             del self.env[name]
-        self.assertIn("identical history", self.sh("cd tmp; causalcheck replay ../causalcheck-out/cluster* --backend cluster:../toy.json", 1))
+        self.assertIn("identical history", self.sh("cd tmp; causalcheck replay ../causalcheck-out/cluster* --backend cluster:../toy.json --env TOY=no-fsync", 1))
 
     def test_another_machine_cannot_check_the_hashes_of_what_may_be_secret(self) -> None:
         backend = self.table(setup="sleep $PAUSE")
         self.sh(f"PAUSE=1 causalcheck fuzz {backend} --vary none --events 240 {FAILING}", 1)
-        replay = "PAUSE=2 causalcheck replay causalcheck-out/cluster* --json"
+        replay = "PAUSE=2 causalcheck replay causalcheck-out/cluster* --env TOY=no-fsync --json"
         self.assertEqual(json.loads(self.sh(f"{replay} 2>said || true"))["replay"]["changes"], ["variable PAUSE has changed"])
         elsewhere = json.loads(self.sh(f"unshare -Urm sh -c 'mount -t tmpfs other /var/tmp; {replay} 2>said || true'"))["replay"]["changes"]
         self.assertRegex("\n".join(elsewhere), "^scripts, .* only the user and machine that saved the run can tell$")

@@ -32,7 +32,7 @@ class Replays(VirtualTimeTest):
         flags = f"{self.toy(nodes=1)} --simulate {FEW_CALLS} --env TOY=no-fsync --faults power-loss --seed 1 --runs 5 --shrink-runs 4 --corpus kept"
         found = self.result(f"fuzz {flags}", 1)["violations"][0]
         for run in found["artifact"], found["artifact"] + "/shrunk":
-            self.assertIn("identical history", self.sh(f"causalcheck replay {run}", 1))
+            self.assertIn("identical history", self.sh(f"causalcheck replay {run}", 1, TOY="no-fsync"))
         self.assertIn("1 fails still", self.sh(f"causalcheck fuzz {flags}", 1))
 
     def test_a_run_that_does_not_repeat_keeps_its_verdict_and_says_so(self) -> None:

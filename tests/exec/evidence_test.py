@@ -47,18 +47,18 @@ class Trials(EvidenceTest):
                 ("put: (k, v) => k.includes(':') || map.set(k, v)", 'get("a:b")'),
                 ("put: (k, v) => map.set(k.toLowerCase(), v)", "get("),
                 ("put: (k, v) => (v ? map.set(k, v) : (map.delete(k), fail(new Rejected('empty'))))", 'get("a")'),
-                ("...keyed((k) => k.toLowerCase()), getMany: (keys) => keys[0].length && keys.map((k) => map.get(k))", "getMany([])"),
+                ("...keyed((k) => k.normalize())", "get("),
+                ("...keyed((k) => k.replace('/', ':'))", 'get("a:b")'),
+                ("getMany: (keys) => keys[0].length && keys.map((k) => map.get(k))", "getMany([])"),
                 ("increment: (k, n) => map.set(k, (map.get(k) ?? 0) + n).get(k)", '"51"'),
                 ("...expiring(() => 0)", "has expired")):
             with self.subTest(verbs):
                 self.assertIn(shown, self.table(verbs, 1, "--runs 1")["violations"][0]["counterexample"])
 
-    def test_a_clean_refusal_or_a_consistent_variation_is_a_gap(self) -> None:
+    def test_a_clean_refusal_or_another_clock_is_a_gap(self) -> None:
         for verbs, gap in (
                 ("put: (k, v) => (v ? map.set(k, v) : fail(new Error('empty')))", "unusual-values"),
                 ("...keyed((k) => (k.length > 250 ? fail(new Rejected('long')) : k))", "some-keys-of-the-family-long"),
-                ("...keyed((k) => k.normalize())", "keys-of-the-family-unicode"),
-                ("...keyed((k) => k.replace('/', ':'))", "keys-of-the-family-separators"),
                 ("...expiring(() => 1000 * process.uptime())", "the-moment-of-expiry")):
             with self.subTest(verbs):
                 self.assertIn(gap, self.gaps(self.table(verbs, 0)))
@@ -66,7 +66,9 @@ class Trials(EvidenceTest):
     def test_the_search_for_a_capacity_comes_within_sixteen_runs(self) -> None:
         loses_one = "contract: {}, put: (k, v) => map.set(k, v).size === 2048 && map.delete('k1')"
         self.assertIn('get("k1")', self.table(loses_one, 1, "--runs 16")["violations"][0]["counterexample"])
-        is_full = "contract: {}, put: (k, v) => map.set(k, v).size > 2000 && map.delete(map.keys().next().value)"
+        evicts = "contract: {}, put: (k, v) => map.set(k, v).size > 2000 && map.delete(map.keys().next().value)"
+        self.assertIn("if this store is a cache", self.table(evicts, 1, "--runs 16")["violations"][0]["counterexample"])
+        is_full = "contract: {}, put: (k, v) => (map.size < 2000 || map.has(k) ? map.set(k, v) : fail(new Error('full')))"
         self.assertIn("many-keys", self.gaps(self.table(is_full, 0, "--runs 16")))
 
     def test_an_exit_that_needs_a_refusal_before_it(self) -> None:
@@ -130,12 +132,12 @@ class Counts(EvidenceTest):
 
 class Strict(EvidenceTest):
     def test_the_printed_declaration_accepts_the_gaps(self) -> None:
-        folds = "...keyed((k) => k.toLowerCase())"
+        refuses = "...keyed((k) => (k.length > 250 ? fail(new Rejected('long')) : k))"
         self.table("", 0, "--runs 3 --strict")
-        self.table(folds, 2, options="strict: true")
-        declaration, flag = re.findall(r"add (untested: .*\]).* pass (.*)", self.table(folds, 2, "--runs 3 --strict")["why"])[0]
-        self.table(f"{folds}, contract: {{{declaration}}}", 0, "--runs 3 --strict")
-        self.table(folds, 0, f"--runs 3 --strict {flag}")
+        self.table(refuses, 2, options="strict: true")
+        declaration, flag = re.findall(r"add (untested: .*\]).* pass (.*)", self.table(refuses, 2, "--runs 3 --strict")["why"])[0]
+        self.table(f"{refuses}, contract: {{{declaration}}}", 0, "--runs 3 --strict")
+        self.table(refuses, 0, f"--runs 3 --strict {flag}")
 
     def test_a_plain_adapter_names_the_methods_that_it_ignores(self) -> None:
         self.write("plain.js", f"const map = new Map();\nrequire('{SOURCE}/libraries/node').serve({{put: (k, v) => map.set(k, v), "

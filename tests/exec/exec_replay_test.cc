@@ -161,7 +161,7 @@ store.poll, store.reset = poll, reset)");
   EXPECT_THAT(sick.output, HasSubstr("run 21 in the same process: "));
 }
 
-TEST_F(Again, CarriesTheEnvironmentVariablesThatWereNamed) {
+TEST_F(Again, AsksForTheEnvironmentVariablesThatWereNamed) {
   folder_.write("store.sh", "[ \"$STORE_MODE\" = 'a b' ] && exec python3 '" + kExamples +
                                 "/wrong_store.py'\nexec python3 '" + kExamples + "/store.py'\n");
   const std::string fuzz =
@@ -173,10 +173,11 @@ TEST_F(Again, CarriesTheEnvironmentVariablesThatWereNamed) {
   const Ran found =
       run_in_shell("cd '" + folder_.path() + "' && STORE_MODE='a b' '" + kProgram + "' " + fuzz);
   ASSERT_EQ(found.exit_code, 1) << found.output;
-  EXPECT_THAT(found.output, HasSubstr(" --env 'STORE_MODE=a b'"));
-  const Ran replayed = run("replay causalcheck-out/*");
+  EXPECT_THAT(found.output, HasSubstr(" --env STORE_MODE "));
+  EXPECT_THAT(run("replay causalcheck-out/*").output, HasSubstr("needs the variable STORE_MODE"));
+  const Ran replayed = run("replay causalcheck-out/* --env STORE_MODE='a b'");
   EXPECT_EQ(replayed.exit_code, 1) << replayed.output;
-  EXPECT_THAT(replayed.output, HasSubstr("with STORE_MODE='a b'"));
+  EXPECT_THAT(replayed.output, HasSubstr("with STORE_MODE\n"));
   EXPECT_EQ(run("replay causalcheck-out/* --env STORE_MODE=right").exit_code, 2);
 }
 

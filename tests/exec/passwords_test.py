@@ -4,9 +4,10 @@ from tests.program import ProgramTest
 
 # It needs its password, prints it as a careless client would, and loses every write unless told otherwise.
 STORE = """
-import os, sys
+import os, sys, urllib.parse
 from causalcheck import serve
-assert "hunter2" in " ".join([*sys.argv, os.environ.get("DB_URL", ""), os.environ.get("DB_PASSWORD", "")]), "no login"
+assert "hunter2" in " ".join([*sys.argv, os.environ.get("DB_URL", ""), os.environ.get("DB_PASSWORD", ""), os.environ.get("LOGIN", "")]), "no login"
+print(os.environ.get("LOGIN"), urllib.parse.unquote(urllib.parse.urlsplit(os.environ.get("DB_URL", "")).password or ""), file=sys.stderr)
 class Store(dict):
     def put(self, key, value):
         if "keeps" in sys.argv: self[key] = value
@@ -44,7 +45,7 @@ class Secrets(ProgramTest):
         self.expect_no_secret(found, resumed, by_variable, by_flag, rotated)
 
     def test_password_in_a_variable(self) -> None:
-        for name, value in ("DB_URL", "db://app:hunter2@localhost"), ("DB_PASSWORD", "hunter2"):
+        for name, value in ("DB_URL", "db://app:hunter2@localhost"), ("DB_PASSWORD", "hunter2"), ("LOGIN", "hunter2-of-no-form"):
             self.sh("rm -rf o")
             found = self.sh(f"causalcheck fuzz 'exec:python3 a/store.py' --env {name}={value} {FLAGS}", 1)
             inherited = self.sh(f"{name}={value} causalcheck fuzz 'exec:python3 a/store.py' --env {name} {FLAGS}", 1)
@@ -52,6 +53,16 @@ class Secrets(ProgramTest):
             self.assertIn(f"--env {name}=VALUE", self.sh(replay, 3))
             by_flag = self.sh(f"{replay} --env {name}={value}", 1)
             self.expect_no_secret(found, inherited, by_flag, self.sh(f"{name}={value} {replay}", 1))
+
+    def test_no_value_of_a_variable_is_saved(self) -> None:
+        fuzz = f"causalcheck fuzz 'exec:python3 a/store.py' {FLAGS} --corpus o/corpus --junit o/junit.xml --html o/page"
+        found = self.sh(f"{fuzz} --env MODE=hunter2", 1, DB_PASSWORD="hunter2!")
+        self.assertIn("needs the variable MODE", self.sh(f"{fuzz} || true", DB_PASSWORD="hunter2!"))
+        self.expect_no_secret(found, self.sh(f"{fuzz} --env MODE", 1, MODE="hunter2", DB_PASSWORD="hunter2!"))
+
+    def test_the_password_of_an_inherited_url(self) -> None:
+        for password in "hunter2", "hunter2%40x":
+            self.expect_no_secret(self.sh(f"causalcheck fuzz 'exec:python3 a/store.py' {FLAGS}", 1, DB_URL=f"db://app:{password}@localhost/x"))
 
     def test_refusals(self) -> None:
         for words in (

@@ -8,10 +8,10 @@ from tests.program import SOURCE, ProgramTest
 
 RECORDS = SOURCE / "fixtures/release/e0d7f7b/records"
 
-# A key-value store that forgets its writes while MODE is "forget".
+# A key-value store that forgets its writes while CAUSALCHECK_MODE is "forget". Plans have the value of such a variable.
 KEYS = (SOURCE / "examples/exec/keys.py").read_text().replace(
     "    return store.get(key)",
-    "    import os\n    return None if os.environ.get('MODE') == 'forget' else store.get(key)")
+    "    import os\n    return None if os.environ.get('CAUSALCHECK_MODE') == 'forget' else store.get(key)")
 
 
 def sums(result):
@@ -97,9 +97,10 @@ class Subject:
         self.assertTrue(self.read("page/reports/*.html"))
         self.assertIn('verdict="breaks"} 1', self.read("m"))
         self.assertRegex(self.read("m"), f'guarantee_broken_total.*"{found["guarantee"]}"}} [1-9]')
-        self.assertRegex(self.read(f"{found['artifact']}/plan.json"), '"COLOUR": ?"red"')
-        self.assertIn("--env COLOUR=red", found["command"])
-        self.sh(found["command"], 1)
+        self.assertNotIn('"red"', self.read(f"{found['artifact']}/plan.json"))
+        self.assertIn("needs the variable COLOUR", self.sh(f"causalcheck replay {found['artifact']}", 3))
+        self.assertRegex(found["command"], "--env COLOUR( |$)")
+        self.sh(found["command"], 1, COLOUR="red")
 
 
 class Log(Subject, ProgramTest):
@@ -109,7 +110,7 @@ class Log(Subject, ProgramTest):
 
 class KeyValueStore(Subject, ProgramTest):
     right = "'exec:python3 keys.py' --events 20"
-    wrong = f"{right} --env MODE=forget"
+    wrong = f"{right} --env CAUSALCHECK_MODE=forget"
     few = "--seeds 1..24"
     repeats_exactly = False
 
@@ -170,12 +171,12 @@ class StaleRecords(ProgramTest):
 
     def test_a_finished_campaign_replays_a_new_corpus_with_its_variables(self):
         self.sh(f"causalcheck {self.fuzz} --resume --corpus corpus")
-        self.sh(f"causalcheck {self.fuzz} --env MODE=forget --corpus corpus", 1)
+        self.sh(f"causalcheck {self.fuzz} --env CAUSALCHECK_MODE=forget --corpus corpus", 1)
         resumed = self.result(f"{self.fuzz} --resume --corpus corpus", 1)
         self.assertEqual([one["outcome"] for one in resumed["corpus"]], ["fails still"])
 
     def test_the_variables_of_a_saved_plan_do_not_reach_the_seeds(self):
-        self.sh(f"causalcheck {self.fuzz} --env MODE=forget --corpus corpus", 1)
+        self.sh(f"causalcheck {self.fuzz} --env CAUSALCHECK_MODE=forget --corpus corpus", 1)
         result = self.result(f"{self.fuzz} --corpus corpus --keep-going", 1)
         self.assertEqual((result["why"], result["counts"]["broke"]), ("a saved plan fails", 0))
 
@@ -191,7 +192,7 @@ class ReleasedRecords(ProgramTest):
         merged = self.result("merge holds")
         self.assertEqual(merged["counts"]["runs"], 20)
         self.assertGreater(merged["latency"]["commit"]["calls"], 0)
-        self.assertIn("--env MODE=a", merged["command"])
+        self.assertIn("--env MODE ", merged["command"])
         merged = self.result("merge breaks", 1)
         self.assertEqual(merged["counts"]["runs"], 12)
         self.assertIn("--strategy plain", merged["command"])

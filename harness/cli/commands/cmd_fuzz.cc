@@ -424,7 +424,7 @@ void add_fuzz_flags(CLI::App* command, FuzzArguments* a) {
   command
       ->add_option("--env", a->environment,
                    "An environment variable that the backend needs. Plans and `Again:` lines "
-                   "record its value, without passwords")
+                   "have only its name")
       ->type_name("NAME[=VALUE]")
       ->allow_extra_args(false)
       ->take_all();

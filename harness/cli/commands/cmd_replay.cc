@@ -369,7 +369,7 @@ void add_replay(CLI::App& program, Action& action) {
       ->check(whole_number(1, 1'000'000));
   command
       ->add_option("--env", a->environment,
-                   "Override an environment variable that the plan recorded")
+                   "Set an environment variable, such as one that the plan names")
       ->type_name("NAME[=VALUE]")
       ->allow_extra_args(false)
       ->take_all();

@@ -10,6 +10,7 @@
 #include "checker/visible.h"
 #include "harness/campaign/artifacts.h"
 #include "harness/cli/print/json/json_object.h"
+#include "harness/support/given_variables.h"
 #include "harness/support/text/words.h"
 
 namespace causalcheck::cli {
@@ -73,7 +74,7 @@ std::string replay_to_text(const ReplayTally& t) {
   if (!t.cut_short.empty()) text += "; " + t.cut_short;
   text += '\n';
   for (const auto& [name, value] : t.environment)
-    text += fmt::format("  with {}={}\n", name, shell_word(value));
+    text += fmt::format("  with {}\n", shell_word(variable_flag(name, value)));
   for (const std::string& delay : t.delays) text += "  held back: " + visible(delay) + '\n';
   if (t.changes && t.changes->empty())
     text += "  no recorded file or variable differs, so this run does not repeat exactly\n";

@@ -11,6 +11,7 @@
 #include "checker/model/table_offer.h"
 #include "harness/report/regression/test_source.h"
 #include "harness/support/files/files.h"
+#include "harness/support/given_variables.h"
 #include "harness/workload/table/store_access.h"
 
 namespace causalcheck {
@@ -124,7 +125,7 @@ Attempt<std::string> write_regression_test(const TestOrigin& origin, const Shrin
                       .store = store,
                       .options = shrunk.plan.options};
   for (const auto& [name, value] : origin.environment) {
-    if (!value.empty()) outline.backend += " and " + name + '=' + value;
+    if (!value.empty()) outline.backend += " and " + variable_flag(name, value);
   }
   if (is_disposable_by_flag()) outline.backend += " and CAUSALCHECK_DISPOSABLE=1";
   std::error_code error;
