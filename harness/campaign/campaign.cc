@@ -120,7 +120,8 @@ Campaign::Campaign(const CampaignOptions& options) : options_(options) {
 bool Campaign::make_workers() {
   const std::uint32_t at_once = options_.jobs_for_load ? options_.jobs_for_load() : options_.jobs;
   for (std::uint32_t i = 0; i < options_.jobs; ++i) {
-    auto made = i < at_once ? subject_->make_worker(options_) : std::unique_ptr<Worker>();
+    const bool starts = i == 0 || (i < at_once && !has_shared_store(*workers_.front()));
+    auto made = starts ? subject_->make_worker(options_) : std::unique_ptr<Worker>();
     if (made.has_error()) {
       fail(0, seed_of(0), {RunFailure::Kind::kBackend, std::move(made).error().text});
       return false;
@@ -135,6 +136,7 @@ bool Campaign::make_workers() {
 // Waits until the machine has room for the job, and makes its worker. False if that never happens.
 bool Campaign::join_later(std::uint32_t number) {
   constexpr std::chrono::milliseconds kLoadPollInterval{100};
+  if (!options_.jobs_for_load) return false;  // the store takes only one job
   while (options_.jobs_for_load() <= number) {
     const bool is_too_late = !options_.time || elapsed() > *options_.time * 3 / 4;
     if (has_ended_ || stopped() || is_too_late) return false;

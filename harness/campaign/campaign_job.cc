@@ -6,8 +6,17 @@
 #include "checker/explain.h"
 #include "harness/campaign/known/known_failures.h"
 #include "harness/campaign/subject.h"
+#include "harness/store/backend_powers.h"
+#include "harness/store/owns_cluster.h"
+#include "harness/store/parsed_offers.h"
 
 namespace causalcheck {
+
+bool has_shared_store(const Worker& worker) {
+  Backend* const backend = worker.backend();
+  return backend != nullptr && dynamic_cast<OwnsCluster*>(backend) == nullptr &&
+         offer_of(powers_of(*backend).api).is_apart == false;
+}
 
 FoundViolation* CampaignJob::add_violation(const CampaignOptions& options, Worker& worker,
                                            const Report& report) {

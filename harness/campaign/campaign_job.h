@@ -13,6 +13,10 @@ namespace causalcheck {
 
 class Worker;
 
+/// Whether the stores that `worker` opens show each other's data. A file of the user's may then not
+/// survive being open twice.
+[[nodiscard]] bool has_shared_store(const Worker& worker);
+
 /// What one thread of a campaign has run and found.
 struct CampaignJob {
   CampaignSummary summary{};

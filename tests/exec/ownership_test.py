@@ -90,6 +90,7 @@ class OwnershipTest(ProgramTest):
         super().setUp()
         self.needs(shutil.which("node"), "node")
         self.env |= {"PYTHONPATH": str(SOURCE / "libraries/python"), "PYTHONDONTWRITEBYTECODE": "1"}
+        self.env["CAUSALCHECK_WRITABLE"] = "rows"  # it stands for a server, which no guard of files protects
         self.write("rows", json.dumps(ROWS))
 
     def adapter(self, make: str, options: str = "{}") -> None:

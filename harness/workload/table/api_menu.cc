@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "checker/model/call_errors.h"
 #include "harness/workload/table/argument_draws.h"
 #include "harness/workload/table/burst_draws.h"
 #include "harness/workload/table/call_draws.h"
@@ -58,6 +59,18 @@ void add_unreachable_promises(ApiMenu& menu) {
   }
 }
 
+/// Filling a shared cache would evict the entries of others.
+void fit_to_shared_store(const StoreAccess& access, ApiMenu& menu) {
+  constexpr std::size_t kSpacesOfARun = 4;
+  Pools& pools = menu.pools;
+  pools.keys_max = kSharedKeysMax / kSpacesOfARun;
+  if (menu.contract.capacity && !access.is_alone && *menu.contract.capacity < 8 * kSharedKeysMax)
+    pools.keys_max = kFewKeysMax;
+  pools.has_long_lists = pools.has_huge_values = false;
+  std::erase_if(pools.unusual_values,
+                [](const Datum& value) { return model::bytes_in(value) > kSharedValueBytesMax; });
+}
+
 }  // namespace
 
 ApiMenu menu_of(TableOffer offer, const Declaration& declared, Pools pools) {
@@ -67,12 +80,7 @@ ApiMenu menu_of(TableOffer offer, const Declaration& declared, Pools pools) {
   const StoreAccess access = StoreAccess::recorded_in(menu.offer);
   menu.pools.moves_clock = menu.pools.moves_clock && access.is_owned;
   menu.pools.left_out.merge(access.other_gaps());
-  if (menu.contract.capacity && !access.is_owned && !access.is_alone) {
-    // Filling a shared cache would evict the entries of others.
-    const double share = std::min(*menu.contract.capacity / 8, static_cast<double>(kManyKeysMax));
-    menu.pools.keys_max = std::max(kFewKeysMax, static_cast<std::size_t>(share));
-    menu.pools.has_long_lists = false;
-  }
+  if (!access.is_owned) fit_to_shared_store(access, menu);
   for (Invocation& method : methods_in(menu.offer)) {
     if (const char* const obstacle = access.obstacle_to(method)) {
       const bool is_hint = access.veto.empty() && !row_of(method.verb).writes;

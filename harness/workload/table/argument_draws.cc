@@ -81,6 +81,11 @@ void ArgumentDraws::choose_keys(const KeyFamily& family, std::size_t count) {
     if (count > kFewKeysMax && stem == "k" && sizes_.one_in(2) && !one_of_many(like, 1).is_null()) {
       for (std::size_t i = 0; i < count; ++i) keys_[i] = one_of_many(like, i + 1);
     }
+    const auto is_long = [this](const Datum& key) {
+      return key.text().size() > pools_.key_bytes_max;
+    };
+    std::erase_if(keys_, is_long);
+    if (keys_.empty()) keys_ = family.keys;
   }
   shuffle_by(draws_, keys_);
   keys_.resize(std::min(count, keys_.size()));

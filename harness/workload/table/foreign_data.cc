@@ -52,6 +52,23 @@ std::vector<Datum> keys_for_mark(const ContractTerms& contract, const std::strin
   return {"causalcheck" + hash, "cc" + digits};  // the second is for a store of short keys
 }
 
+/// Puts the first of `keys` that has no value and that the store takes. Returns it, or null.
+Result<Datum> put_first_free(const std::vector<Datum>& keys, const StoreAccess& store,
+                             const SendCalls& send) {
+  for (const Datum& key : keys) {
+    const auto get = store.call_of(ApiVerb::kGet, {key});
+    const auto put =
+        store.call_of(ApiVerb::kPut, {key, plain_value(store.offer.contract.values, 1)});
+    if (!get || !put) break;
+    Result<std::vector<ApiCall>> made = send_all({*get}, send);
+    if (made.has_error()) return made.error();
+    if (rows_shown(made->front()) > 0) continue;
+    if (made = send_all({*put}, send); made.has_error()) return made.error();
+    if (made->front().reply.is_ok()) return key;
+  }
+  return Datum();
+}
+
 std::vector<Invocation> counting_calls(const StoreAccess& store) {
   std::vector<Invocation> calls;
   for (const auto& call : {store.call_of(ApiVerb::kSize), store.call_of(ApiVerb::kLength),
@@ -180,18 +197,22 @@ Result<ForeignData> look_for_data(const StoreAccess& store, const std::vector<Da
 }
 
 Result<Datum> leave_mark(const std::string& name, const StoreAccess& store, const SendCalls& send) {
-  const ContractTerms& contract = store.offer.contract;
-  for (const Datum& key : keys_for_mark(contract, name)) {
-    const auto get = store.call_of(ApiVerb::kGet, {key});
-    const auto put = store.call_of(ApiVerb::kPut, {key, plain_value(contract.values, 1)});
-    if (!get || !put) break;
-    Result<std::vector<ApiCall>> made = send_all({*get}, send);
-    if (made.has_error()) return made.error();
-    if (rows_shown(made->front()) > 0) continue;
-    if (made = send_all({*put}, send); made.has_error()) return made.error();
-    if (made->front().reply.is_ok()) return key;
-  }
-  return Datum();
+  return put_first_free(keys_for_mark(store.offer.contract, name), store, send);
+}
+
+Result<PrefixRoom> find_prefix_room(const std::string& long_prefix, const std::string& short_prefix,
+                                    const StoreAccess& store, const SendCalls& send) {
+  constexpr std::size_t kUsualKeyBytes = 16;
+  const Datum with_short(short_prefix + 'k'), tiny(short_prefix.substr(0, 2));
+  const Result<Datum> taken = put_first_free(
+      {long_prefix + std::string(kUsualKeyBytes, 'k'), with_short, tiny}, store, send);
+  if (taken.has_error()) return taken.error();
+  // The runs make the same call, and report its errors.
+  if (const auto removal = taken->is_null() ? std::nullopt : store.removal_of(*taken))
+    static_cast<void>(send_all({*removal}, send));
+  return *taken == with_short ? PrefixRoom::kShort
+         : *taken == tiny     ? PrefixRoom::kNone
+                              : PrefixRoom::kLong;
 }
 
 Result<bool> take_mark(const Datum& mark, const StoreAccess& store, const SendCalls& send) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <span>
 #include <string>
@@ -55,6 +56,14 @@ struct ForeignData {
 /// Whether the store shows `mark`, which is then removed. Errors: also if the read is refused.
 [[nodiscard]] Result<bool> take_mark(const Datum& mark, const StoreAccess& store,
                                      const SendCalls& send);
+
+/// How long a prefix may be that leaves room for the keys of runs.
+enum class PrefixRoom : std::uint8_t { kLong, kShort, kNone };
+/// Finds that out by puts, and removes their keys. A store that refuses all of them gets kLong,
+/// since its failure is then not ours. Errors: as of `send_all`.
+[[nodiscard]] Result<PrefixRoom> find_prefix_room(const std::string& long_prefix,
+                                                  const std::string& short_prefix,
+                                                  const StoreAccess& store, const SendCalls& send);
 
 /// Takes the rows without `prefix` out of the result of `call`. True if there were any. If the rest
 /// cannot be checked, the call becomes skipped.

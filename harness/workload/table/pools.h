@@ -14,7 +14,7 @@ namespace causalcheck {
 struct KeyFamily {
   std::string name{};
   std::vector<Datum> keys{};
-  /// Stores may by design treat some of them as one key, or sort them otherwise.
+  /// A store that rewrites its keys may take some of them for one, or sort them otherwise.
   bool may_differ = false;
 };
 
@@ -38,6 +38,7 @@ struct Pools {
   bool has_long_ttls = true;    // of more than 2^31 milliseconds
   bool has_huge_values = true;  // longer than `unusual_values`, up to more than 1 MiB
   std::size_t keys_max = kManyKeysMax;
+  std::size_t key_bytes_max = SIZE_MAX;  // the longest that a store took which refuses longer ones
   /// The arguments of puts that the store rejects. They make a step of a transaction fail.
   std::vector<Datum> rejected_puts{};
   /// What was taken out, and why.

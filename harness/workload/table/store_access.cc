@@ -1,10 +1,13 @@
 #include "harness/workload/table/store_access.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdlib>
 #include <string_view>
 #include <utility>
 
+#include "checker/model/call_errors.h"
 #include "harness/workload/table/arguments.h"
 #include "harness/workload/table/gap_table.h"
 #include "harness/workload/table/offer.h"
@@ -26,6 +29,12 @@ bool has_only_text_keys(const Invocation& call, const TableOffer& offer) {
     return key;
   }));
   return are_texts;
+}
+
+bool has_large_text(const Datum& data) {
+  return model::bytes_in(data) > kSharedValueBytesMax ||
+         std::ranges::any_of(data.items(), has_large_text) ||
+         (data.is_object() && has_large_text(data["value"]));
 }
 
 bool takes_both_bounds(const ContractTerms& contract) {
@@ -96,6 +105,7 @@ const char* StoreAccess::obstacle_to(const Invocation& call) const {
   if (row.reach == ApiReach::kQueue) return "a test of a queue could take messages of others";
   if (!has_only_text_keys(call, offer)) return "keys that are numbers cannot get a prefix";
   if (row.reach == ApiReach::kStore && row.writes) return kTouchesOthers;
+  if (row.writes && has_large_text(call.arguments)) return "so large a value could evict others";
   if (call.verb == ApiVerb::kOperation && !offer.operations[call.way].lists("key")) {
     return "it takes no key, so it could touch data of others";
   }
@@ -129,6 +139,9 @@ std::map<std::string, std::string> StoreAccess::other_gaps() const {
     return gaps;
   }
   note_gap(gaps, veto.empty() ? Gap::kUnprefixedKeys : Gap::kVetoedKeys, {}, remedy());
+  note_gap(gaps, Gap::kFillingOfSharedStore, {},
+           fmt::format("a run has at most {} keys, and values of {} bytes", kSharedKeysMax,
+                       kSharedValueBytesMax));
   const bool expires =
       call_of(ApiVerb::kPutExpiring) || call_of(ApiVerb::kExpire) || offer.contract.ttl_ms > 0;
   if (expires && offer.moves_clock) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <map>
 #include <optional>
 #include <string>
@@ -14,6 +15,11 @@ namespace causalcheck {
 /// which confirm a failure have it too. Plans never record it.
 inline constexpr const char* kDisposableVariable = "CAUSALCHECK_DISPOSABLE";
 [[nodiscard]] bool is_disposable_by_flag();
+
+/// What a run may write to a store that is not disposable. It may be a cache with the user's
+/// entries, or share its memory or its quota with one, whatever the probe has found.
+inline constexpr std::size_t kSharedKeysMax = 128;  // in all its namespaces
+inline constexpr std::size_t kSharedValueBytesMax = 5000;
 
 /// What one run may do to its store (docs/reference/your-data.md). The generator and StoreGuard
 /// both follow it, and the run's offer records it.

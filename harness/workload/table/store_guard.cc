@@ -5,6 +5,7 @@
 #include <mutex>
 #include <thread>
 
+#include "harness/support/text/hex_hash.h"
 #include "harness/workload/table/arguments.h"
 #include "harness/workload/table/offer.h"
 #include "harness/workload/table/pools.h"
@@ -15,6 +16,13 @@ namespace {
 
 // A store that keeps the keys of earlier runs shows them only after the first runs that write.
 constexpr std::uint32_t kProbesOfOwnedStore = 4;
+constexpr std::size_t kUnremovedKeysMax = 500;
+constexpr const char* kLeavesKeys =
+    "the store is shared and its table has no delete, so the test stops before it leaves more keys "
+    "in it. List delete, or declare the store disposable if the test may destroy all its data";
+constexpr const char* kNoRoomForPrefix =
+    "the store refuses keys of 9 bytes, so the test cannot keep its keys apart from yours by a "
+    "prefix. Declare the store disposable if the test may destroy all its data";
 constexpr const char* kShareData = "the stores that the adapter makes share their data";
 
 // The probes of two jobs could open one file of the user's at once, and erase each other's marks.
@@ -36,6 +44,10 @@ std::string long_prefix(const std::string& id) {
   constexpr std::string_view kFiller = "-causalcheck-7c1e94b2d5f30a8";  // as long as other ids
   return (id + std::string(kFiller)).substr(0, std::max(id.size(), kFiller.size())) + 'm';
 }
+
+/// For a store that refuses keys with the long one. Unlike a hash, it does not begin with hex
+/// digits.
+std::string short_prefix(const std::string& id) { return "zq" + hex_hash(id).substr(0, 6); }
 
 const std::string& unique_id_of(const RunInfo& run) {
   return run.unique_id.empty() ? run.id : run.unique_id;
@@ -73,6 +85,7 @@ const std::string& StoreGuard::id_of(const RunInfo& run) const {
 }
 
 Result<void> StoreGuard::open_store(const RunInfo& run, const Open& open, const SendCalls& send) {
+  if (std::exchange(writing_run_, unique_id_of(run)) != unique_id_of(run)) begin_counting_keys();
   Known* const known = &known_for(run);
   if (known == known_ && id_of(run) == run_id_ && run.saved_prefix == saved_prefix_) {
     const Result<Datum> opened = open(access_.is_owned ? "" : prefix_);
@@ -95,9 +108,11 @@ Result<void> StoreGuard::open_store(const RunInfo& run, const Open& open, const 
         return probed;
     }
     decide(run);
+    if (const Result<void> probed = probe_prefix(run, send); !probed) return probed;
     // A second store in the same folder would not be a new one.
     is_open = is_in_folder_ && prefix_ == first && !access_.offer.connects;
   }
+  if (known_->prefix_room == PrefixRoom::kNone) throw AdapterMisuse(kNoRoomForPrefix);
   // A library moves its clock only if it is given no prefix.
   if (const auto opened =
           is_open ? Result<void>() : open_with(open, access_.is_owned ? "" : prefix_);
@@ -179,6 +194,23 @@ Result<void> StoreGuard::probe_sharing(const RunInfo& run,
   const Result<bool> is_carried = carries_mark(run, open_another, send);
   if (is_carried.has_error()) return is_carried.error();
   known_->shares_data = *is_carried;
+  return {};
+}
+
+Result<void> StoreGuard::probe_prefix(const RunInfo& run, const SendCalls& send) {
+  if (prefix_.empty() || is_in_folder_ || known_->prefix_room || known_->has_probe_failed ||
+      access_.is_owned || access_.offer.contract.has_number_keys) {
+    return {};
+  }
+  known_->prefix_room = PrefixRoom::kLong;
+  const std::string& id = unique_id_of(run);
+  const Result<PrefixRoom> room =
+      find_prefix_room(long_prefix(id), short_prefix(id), access_, send);
+  // The runs make the same calls, and report their errors.
+  if (room.has_error())
+    return room.error().code == ErrorCode::kRejected ? Result<void>() : room.error();
+  known_->prefix_room = *room;
+  decide(run);
   return {};
 }
 
@@ -294,6 +326,7 @@ void StoreGuard::choose_prefix(const RunInfo& run) {
   using enum RunInfo::SavedPrefix;
   // The keys of a cluster that we own are ours, and its probes have short ids.
   prefix_ = is_ours_ ? run.id + 'm' : long_prefix(id_of(run));
+  if (known_->prefix_room == PrefixRoom::kShort) prefix_ = short_prefix(id_of(run));
   const bool shows_data = !access_.veto.empty() || known_->had_data;
   const bool was_short =
       run.id != unique_id_of(run) && !access_.is_owned &&
@@ -323,9 +356,14 @@ Result<std::size_t> StoreGuard::make_calls(std::span<ApiCall> calls, const SendC
   for (const ApiCall& call : calls) secrets_.note_arguments(call.invocation);
   // An owned store mostly gets the calls as they are. Otherwise their recorded forms wait here.
   std::vector<Invocation> recorded;
+  std::vector<ApiCall*> withheld;
   if (!prefix_.empty() || secrets_.may_reveal()) {
-    for (ApiCall& call : calls)
+    for (ApiCall& call : calls) {
       recorded.push_back(std::exchange(call.invocation, as_sent(call.invocation)));
+      if (has_room_for(call.invocation)) continue;
+      call.invocation = {ApiVerb::kClose};
+      withheld.push_back(&call);
+    }
   }
   if (known_ != nullptr && (!access_.is_owned || may_be_reused())) {
     for (const ApiCall& call : calls) known_->left.note_call(call, access_.offer, prefix_);
@@ -338,6 +376,7 @@ Result<std::size_t> StoreGuard::make_calls(std::span<ApiCall> calls, const SendC
       note_unanswered(call.invocation);
   }
   for (std::size_t i = 0; i < recorded.size(); ++i) calls[i].invocation = std::move(recorded[i]);
+  for (ApiCall* const call : withheld) call->reply = {ApiReply::Status::kSkipped};
   if (made.has_error()) return made;
   calls = calls.first(*made);
   for (ApiCall& call : calls) {
@@ -351,6 +390,26 @@ Result<std::size_t> StoreGuard::make_calls(std::span<ApiCall> calls, const SendC
   if (!are_counts_in_doubt) return made;
   if (const Result<void> verified = verify_counts(calls, send); !verified) return verified.error();
   return made;
+}
+
+void StoreGuard::begin_counting_keys() {
+  const std::size_t written = std::exchange(written_, {}).size();
+  if (written > 0 && !is_apart() && !access_.removal_of("")) unremoved_keys_ += written;
+  if (unremoved_keys_ > kUnremovedKeysMax) throw AdapterMisuse(kLeavesKeys);
+}
+
+// The generator keeps to the limit by itself, but a saved plan may come from a disposable store.
+bool StoreGuard::has_room_for(const Invocation& sent) {
+  if (access_.is_owned || !row_of(sent.verb).writes) return true;
+  std::set<std::pair<Datum, Datum>> added;
+  static_cast<void>(with_all_keys(sent, access_.offer, [&](const Datum& key) {
+    std::pair place(sent.on.is_text() ? sent.on : Datum(), key);
+    if (!written_.contains(place)) added.insert(std::move(place));
+    return key;
+  }));
+  if (written_.size() + added.size() > kSharedKeysMax) return false;
+  written_.merge(added);
+  return true;
 }
 
 // A write that stays within its run's prefix can only change the counts of later runs.

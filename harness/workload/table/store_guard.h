@@ -101,6 +101,7 @@ class StoreGuard {
     bool had_data = false;   // at the last probe
     bool is_sharing_probed = false;
     bool shares_data = false;  // although the adapter has found its stores to be apart
+    std::optional<PrefixRoom> prefix_room{};  // none until that has been tried
   };
 
   [[nodiscard]] bool needs_probe(const RunInfo& run);
@@ -111,6 +112,9 @@ class StoreGuard {
   [[nodiscard]] Result<bool> carries_mark(const RunInfo& run,
                                           const std::function<Result<void>()>& open_another,
                                           const SendCalls& send);
+  [[nodiscard]] Result<void> probe_prefix(const RunInfo& run, const SendCalls& send);
+  void begin_counting_keys();
+  [[nodiscard]] bool has_room_for(const Invocation& sent);
   [[nodiscard]] Known& known_for(const RunInfo& run);
   [[nodiscard]] const std::string& id_of(const RunInfo& run) const;
   [[nodiscard]] Result<void> look(const RunInfo& run, const SendCalls& send);
@@ -137,6 +141,8 @@ class StoreGuard {
   bool may_get_late_keys_ = false;  // of earlier runs, under their prefixes
   std::map<std::map<std::string, std::uint32_t>, Known> by_options_{};
   Known* known_ = nullptr;
+  std::size_t unremoved_keys_ = 0;  // that runs have left in a shared store without a delete
+  std::string writing_run_{};       // the unique id of the run of `written_`
   std::string run_id_{};
   RunInfo::SavedPrefix saved_prefix_{};  // of the run with that id
   std::string prefix_{};                 // empty in most owned stores
@@ -145,8 +151,9 @@ class StoreGuard {
   Datum offer_of_run_{};
   std::mutex mutex_{};  // during a run it guards `*known_` and the rest
   CallSecrets secrets_{};
-  std::set<Datum> strayed_{};  // the cursors that have moved to a foreign row
-  Datum transaction_{};        // the handle of the open one, where keys have a prefix
+  std::set<std::pair<Datum, Datum>> written_{};  // by this run, with their namespaces
+  std::set<Datum> strayed_{};                    // the cursors that have moved to a foreign row
+  Datum transaction_{};  // the handle of the open one, where keys have a prefix
 };
 
 }  // namespace causalcheck
