@@ -135,10 +135,11 @@ bool has_filled_store(std::size_t index, const History& history) {
 
 bool may_refuse(std::size_t index, const History& history) {
   const ApiReply& reply = history.api_calls[index].reply;
+  const bool is_mistake = reply.facts && class_of_error(*reply.facts) == ErrorClass::kMistake;
   return may_meet_other_type(index, history) ||
          (reply.fatal == FatalEnd::kNone && !is_defect(reply) &&
           (meets_closed_store(index, history) ||
-           has_huge_value(history.api_calls[index].invocation))) ||
+           (has_huge_value(history.api_calls[index].invocation) && !is_mistake))) ||
          (reply.status == ApiReply::Status::kThrew && !is_defect(reply) &&
           (is_huge_write(index, history) || has_filled_store(index, history) ||
            follows_failed_step(index, history)));
@@ -200,8 +201,9 @@ std::optional<Failure> first_broken_call(const History& history, const Contract&
       if (!has_given_up) return Failure{i};
       continue;
     }
-    const bool is_denied = reply.is_ok() && call.invocation.verb == ApiVerb::kInvariant &&
-                           (reply.result.is_false() || reply.result.is_text());
+    const bool is_denied =
+        reply.is_ok() && call.invocation.verb == ApiVerb::kInvariant &&
+        (reply.result.is_false() || reply.result.is_text() || !reply.result.items().empty());
     if (!is_denied && reply.status != ApiReply::Status::kThrew) continue;
     if (overlapped.empty()) overlapped = overlapped_calls(history);
     if (overlapped[i] && (is_denied || may_be_conflict(call))) continue;

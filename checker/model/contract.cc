@@ -15,10 +15,25 @@ bool Contract::is_atomic(ApiVerb verb) const {
   if (row.opens_handle() || !row.is_listed) return false;
   if (declares_atomic(verb)) return true;
   if (!atomic.is_null() && row.group != ApiGroup::kPlain) return false;
-  if (is_linearizable) return row.reach == ApiReach::kKey;
-  // These exist only to be atomic.
-  return atomic.is_null() && (verb == ApiVerb::kPutIf || verb == ApiVerb::kPutIfAbsent ||
-                              verb == ApiVerb::kIncrement || verb == ApiVerb::kAppend);
+  if (is_linearizable && row.reach == ApiReach::kKey) return true;
+  if (!atomic.is_null()) return false;
+  switch (verb) {
+    case ApiVerb::kPutIf:
+    case ApiVerb::kPutIfAbsent:
+    case ApiVerb::kIncrement:
+    case ApiVerb::kAppend:
+      return true;
+    // Where reads may be stale, the level says how these behave.
+    case ApiVerb::kGetOrPut:
+    case ApiVerb::kTake:
+    case ApiVerb::kRemove:
+    case ApiVerb::kBatch:
+      return sees_latest();
+    case ApiVerb::kTransact:
+      return sees_latest() && !claims_isolation;  // a weaker level lets transactions overlap
+    default:
+      return false;
+  }
 }
 
 bool Contract::checks_expiry(ApiVerb verb) const {

@@ -27,11 +27,11 @@ void note_bare_keys(const ApiCall& call, Coverage& coverage) {
   note_gap(coverage.left_out, Gap::kValuesOfMethod, call.invocation.method());
 }
 
-/// A list of problems, or an error that is returned, passes for success.
+/// An object may hold statistics, so an error that is returned as one passes for success.
 void note_ignored_invariant(const ApiCall& call, Coverage& coverage) {
   const Datum& result = call.reply.result;
   if (call.invocation.verb != ApiVerb::kInvariant || result["$"] == "undefined" ||
-      (result.items().empty() && result.members().empty()))
+      result.members().empty())
     return;
   note_gap(coverage.left_out, Gap::kResultOfInvariant, {}, brief_text(result));
 }

@@ -184,13 +184,14 @@ class Adapters(ApiTest):
             self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": f"exec:{command}", "script": puts + listings}))
             self.assertIn("holds", self.sh("causalcheck replay plan.json --times 1"))
 
-    def test_legal_variation_is_reported_and_not_accused(self) -> None:
+    def test_folded_keys_and_evictions_need_a_line_of_contract(self) -> None:
         folds = "(() => { const map = new Map(); return {put: (k, v) => map.set(k.toLowerCase(), v), get: (k) => map.get(k.toLowerCase())%s}; })"
-        self.assertIn("keys of the family case", self.left_out(self.adapter(folds % "")))
-        self.breaks(self.adapter(folds % ", contract: {keys: ['case']}"), f"--runs 100 {FIND_ONLY}")
-        evicts = ("() => { const map = new Map(); return {get: (k) => map.get(k), put(k, v) { if (v === '') throw new Error('empty'); "
-                  "map.set(k, v); if (map.size > 500) map.delete(map.keys().next().value); }}; }")
-        self.assertRegex(self.left_out(self.adapter(evicts)), "(?=.*kept 500 of)(?=.*unusual values)")
+        self.assertIn('declare keys: ["plain"]', self.sh(f"causalcheck fuzz 'exec:{self.adapter(folds % '')}' --seed 1 --runs 1 {UNTIMED}", 1))
+        self.holds(self.adapter(folds % ", contract: {keys: ['plain']}"), "--runs 20")
+        evicts = ("() => { const map = new Map(); return {get: (k) => map.get(k), put(k, v) { map.set(k, v); "
+                  "if (map.size > 500) map.delete(map.keys().next().value); }%s}; }")
+        self.breaks(self.adapter(evicts % ""), f"--runs 20 --disposable {FIND_ONLY}")
+        self.holds(self.adapter(evicts % ", contract: {capacity: 500}"), "--runs 20 --disposable")
 
     def test_a_cache_evicts_only_above_its_capacity(self) -> None:
         cache = ("() => { const map = new Map(), verbs = fromMap(map, {capacity: 3}); return {...verbs, put(k, v) { map.set(k, v); "
@@ -272,9 +273,11 @@ class Adapters(ApiTest):
 
     def test_timers_follow_the_moved_clock(self) -> None:
         timers = ("() => { const map = new Map(), timers = new Map(); const put = (k, v) => { %s map.set(k, v); }; return {get: (k) => map.get(k), "
-                  "put, putExpiring(k, v, ms) { put(k, v); timers.set(k, setTimeout(() => map.delete(k), ms).unref()); }}; }")
-        self.assertIn("26 days", self.left_out(self.adapter(timers % "clearTimeout(timers.get(k));", "{clock: true}")))
-        self.assertIn("wait(", "".join(self.shrunk(self.adapter(timers % "", "{clock: true}"), "--runs 100")))
+                  "put, putExpiring(k, v, ms) { %s put(k, v); timers.set(k, setTimeout(() => map.delete(k), ms).unref()); }}; }")
+        clears, refuses = "clearTimeout(timers.get(k));", "if (ms >= 2 ** 31) throw new Error('too long');"
+        self.assertIn("26 days", self.left_out(self.adapter(timers % (clears, refuses), "{clock: true}")))
+        self.breaks(self.adapter(timers % (clears, ""), "{clock: true}"), f"--runs 3 {FIND_ONLY}")
+        self.assertIn("wait(", "".join(self.shrunk(self.adapter(timers % ("", refuses), "{clock: true}"), "--runs 100")))
 
     def test_clients_share_a_process_only_if_declared(self) -> None:
         self.write("pids.js", f"const {{serve}} = require('{SOURCE}/libraries/node'), fs = require('fs');\n"

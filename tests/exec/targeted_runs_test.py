@@ -138,7 +138,7 @@ class Gaps(TargetedRunsTest):
                  "ack() {}, put: undefined, get: undefined, contract: {redelivery_ms: 30}")
         watch = "watch: () => () => {}, contract: {evicts: false, lag_ms: 1, watch: ['resumable']}"
         for verbs, gap in (queue, "redelivery_ms"), ("contract: {capacity: 5000, eviction: 'lru'}", "a-full-cache"), (watch, "resume"), (
-                "invariant: () => ['the index is wrong']", "the-result-of-invariant"):
+                "invariant: () => ({index: 'wrong'})", "the-result-of-invariant"):
             with self.subTest(gap):
                 self.assertIn(f'"{gap}"', self.fuzz(self.table(verbs), "--runs 20 --strict", 2)["why"])
 

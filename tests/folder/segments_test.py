@@ -71,10 +71,13 @@ class Scale(SegmentsTest):
     def expect_hint(self, words):
         self.assertIn("large values: put(", str(self.run_seed(words, SIZES, 0, "--faults none --strict")["not_tested"]))
 
-    def test_a_mistaken_error_for_a_huge_value_is_a_hint(self):
-        self.expect_hint("raises")
+    def test_a_mistaken_error_for_a_huge_value_breaks(self):
+        self.assertIn("TypeError", self.sentence(self.run_seed("raises", SIZES, 1)))
 
-    def test_the_other_limits_are_hints(self):
-        for words in "rejects", "disconnects", "exits", "fills":
+    def test_clean_refusals_are_hints(self):
+        for words in "rejects", "disconnects", "fills":
             with self.subTest(words):
                 self.expect_hint(words)
+
+    def test_an_exit_at_a_huge_value_breaks(self):
+        self.assertIn("signal 6", self.sentence(self.run_seed("exits", SIZES, 1)))

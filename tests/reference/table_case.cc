@@ -155,8 +155,11 @@ bool TableCase::is_atomic(ApiVerb verb) const {
   if (!contract["atomic"].is_null())
     return lists("atomic", verb) ||
            (is_linearizable() && is_among(verb, {kPut, kGet, kDelete, kHas}));
-  return is_linearizable() ? row_of(verb).reach == ApiReach::kKey
-                           : is_among(verb, {kPutIf, kPutIfAbsent, kIncrement, kAppend});
+  if (is_among(verb, {kPutIf, kPutIfAbsent, kIncrement, kAppend})) return true;
+  const bool has_one_copy =
+      is_linearizable() || (!connects && contract["consistency"] != "eventual");
+  return (is_linearizable() && row_of(verb).reach == ApiReach::kKey) ||
+         (has_one_copy && is_among(verb, {kGetOrPut, kTake, kRemove, kBatch, kTransact}));
 }
 
 bool TableCase::has(ApiVerb verb) const {

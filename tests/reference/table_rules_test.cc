@@ -85,7 +85,7 @@ TEST(TableRules, Races) {
           "put[a,v1] put[a,v2] putIf[a,v3,<v2|v1>]=true",
           "put[a,v1] put[a,v2] &B:get[a]=<v1|v3>",
           "put[a,v1] put[a,v2] &B:put[a,v3] C:get[a]=v2 C:get[a]=v3 C:get[a]=<v3|v2>",
-          "<|+linearizable> put[a,v1] take[a]=v1 &B:take[a]=v1",
+          "{atomic:<false|null>} put[a,v1] take[a]=v1 &B:take[a]=v1",
           "connects +linearizable put[a,v1] put[a,v2]? B:get[a]=v2 C:get[a]=<v2|v1>",
           ("connects +<|strict->serializable transact[[{op:put,key:a,value:v1}]]=[null] "
            "B:transact[[{op:get,key:a}]]=[null]"),

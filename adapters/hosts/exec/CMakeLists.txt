@@ -9,7 +9,7 @@ causalcheck_add_adapter(
     exec_adapter.cc exec_adapter.h
     exec_backend.cc exec_backend.h
     exec_channel.cc exec_channel.h
-    exec_channel_store.cc
+    exec_channel_log.cc exec_channel_store.cc
     exec_failover.cc
     exec_payload.cc exec_payload.h
     exec_protocol.cc exec_protocol.h

@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "adapters/hosts/disk/outside_files.h"
 #include "adapters/hosts/exec/call_frames.h"
 #include "adapters/hosts/exec/lock_step/step_protocol.h"
 #include "adapters/support/servers/outside_end.h"
@@ -13,8 +14,8 @@
 #include "harness/formats/json/json_datum.h"
 #include "harness/formats/json/json_text.h"
 #include "harness/report/annotation.h"
+#include "harness/run/interrupted.h"
 #include "harness/run/schedule/loop/event_loop.h"
-#include "harness/store/output_marks.h"
 #include "harness/store/simulated.h"
 #include "harness/store/table/store_error.h"
 #include "harness/support/secrets.h"
@@ -32,6 +33,7 @@ constexpr std::chrono::milliseconds kLeastWait{1};
 // One that has not said anything yet may take long to start: then people are told what is waited
 // for.
 constexpr std::chrono::seconds kQuietStart{5};
+constexpr std::chrono::seconds kStartAfterInterrupt{3};
 // A store that is silent for so long is checked for a deadlock.
 constexpr std::chrono::milliseconds kStuckCheckInterval{100};
 
@@ -211,23 +213,6 @@ std::string ExecChannel::last_words() const {
   return words.empty() ? std::string() : "; the end of its standard error:" + indented(words);
 }
 
-void ExecChannel::begin_log() {
-  const std::lock_guard lock(mutex_);
-  if (child_ == nullptr || find_report()) return;
-  child_->begin_log();
-  static_cast<void>(find_report());  // it notices if the file was truncated
-}
-
-void ExecChannel::mark_output(std::string_view mark) {
-  const std::lock_guard lock(mutex_);
-  if (child_ != nullptr) write_mark(mark, child_->errors_file());
-}
-
-ServerLog ExecChannel::log() const {
-  const std::lock_guard lock(mutex_);
-  return {"adapter", command_, {}, child_ == nullptr ? std::string() : child_->log(), true};
-}
-
 std::optional<std::string> ExecChannel::ended() const {
   const std::lock_guard lock(mutex_);
   if (child_ == nullptr || alive_) return std::nullopt;
@@ -274,7 +259,13 @@ std::string ExecChannel::why_no_answer() const {
   return why + last_words();
 }
 
+void ExecChannel::throw_if_refused() const {
+  if (const auto why = setup_.outside ? setup_.outside->objection() : std::nullopt)
+    throw AdapterMisuse(*why);
+}
+
 void ExecChannel::throw_if_broken() const {
+  throw_if_refused();
   if (!broken_.empty()) throw AdapterMisuse(broken_);
 }
 
@@ -319,7 +310,13 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
     return Error(ErrorCode::kConnectionLost, "the adapter takes no more requests" + last_words());
   }
   mine->second.sent = true;
-  const auto done = [&] { return mine->second.answered || mine->second.lost; };
+  const auto done = [&] {
+    if (alive_ && gives_up_start(mine->second)) {
+      child_->kill();
+      note_end("was killed, since the test was interrupted");
+    }
+    return mine->second.answered || mine->second.lost;
+  };
   if (lines_ == 0 && !adapter_is_debugged && !setup().may_start_slowly) {
     read_until(lock, std::min(deadline, Clock::now() + kQuietStart), done);
     if (!done() && alive_ && Clock::now() < deadline) {
@@ -344,6 +341,7 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
   }
   Waiting waiting = std::move(mine->second);
   waiting_.erase(mine);
+  throw_if_refused();
   if (waiting.answered) return result_of(std::move(waiting.frame));
   throw_if_broken();
   if (waiting.lost) return lost(call);
@@ -352,6 +350,12 @@ Result<ExecFrame> ExecChannel::exchange(const ExecCall& call, const std::string&
   // Of one that answers, this request is what it trips over.
   if (lines_ > 0) text += "; the request: " + request_shown(line);
   return Error(ErrorCode::kDeadline, text + why_no_answer());
+}
+
+// A start that goes well is left alone, since it may be the one that removes the test's keys.
+bool ExecChannel::gives_up_start(const Waiting& request) const {
+  return process_is_interrupted && gate_ == nullptr && children_ == 1 && lines_ == 0 &&
+         Clock::now() > request.asked + kStartAfterInterrupt;
 }
 
 // A history keeps only the first line of a call's error.
@@ -461,7 +465,8 @@ void ExecChannel::read_until(std::unique_lock<std::mutex>& lock, Clock::time_poi
     reading_ = true;
     Child& child = *child_;
     auto until = overdue_ ? std::min(deadline, overdue_->asked + stretched(patience_)) : deadline;
-    if (gate_ != nullptr) until = std::min(until, Clock::now() + kStuckCheckInterval);
+    if (gate_ != nullptr || lines_ == 0)
+      until = std::min(until, Clock::now() + kStuckCheckInterval);
     lock.unlock();
     std::string line;
     const Child::Got got = child.read_line(line, until);

@@ -20,6 +20,7 @@
 
 namespace causalcheck {
 
+class OutsideFiles;
 class RunnerReport;
 
 /// What a child gets beside its command.
@@ -30,6 +31,8 @@ struct ChildSetup {
   /// If set, the child is a test, and its exit status after `stop` is its runner's verdict.
   std::shared_ptr<RunnerReport> runner{};
   bool may_start_slowly = false;  // it waits for servers, so its silence needs no warning
+  /// Of the store. Once it has an objection, every request throws AdapterMisuse.
+  std::shared_ptr<OutsideFiles> outside{};
 };
 
 /// How a child ended.
@@ -222,6 +225,7 @@ class ExecChannel {
                                                         Clock::time_point deadline,
                                                         ExecBrings brings);
   [[nodiscard]] static std::string shown_request(const Waiting& waiting);
+  [[nodiscard]] bool gives_up_start(const Waiting& request) const;
   void end_if_stuck();
   [[nodiscard]] ChildEnd end_of_child() const;
   [[nodiscard]] std::optional<std::string> find_report() const;
@@ -235,6 +239,7 @@ class ExecChannel {
   void note_end(std::string how);
   void lose_waiting();
   [[nodiscard]] std::string why_no_answer() const;
+  void throw_if_refused() const;
   void throw_if_broken() const;
 
   const std::string spec_;

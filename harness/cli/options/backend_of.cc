@@ -7,6 +7,8 @@
 #include "adapters/adapters.h"
 #include "fixtures/bugs/planted_bug.h"
 #include "fixtures/flake/flaky_log.h"
+#include "harness/cli/interrupt.h"
+#include "harness/run/interrupted.h"
 #include "harness/store/backend_url.h"
 #include "harness/support/text/nearest_word.h"
 #include "harness/support/text/words.h"
@@ -69,6 +71,7 @@ Result<std::unique_ptr<Backend>> backend_of(const std::string& spec) {
 }
 
 ExitCode exit_code_of(const Error& error) {
+  if (process_is_interrupted) return exit_code_of_interrupt();
   return error.code == ErrorCode::kRejected ? ExitCode::kBadArguments : ExitCode::kBackend;
 }
 

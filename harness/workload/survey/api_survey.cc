@@ -11,6 +11,7 @@
 #include "checker/model/model.h"
 #include "checker/visible.h"
 #include "harness/run/decided_calls.h"
+#include "harness/support/text/words.h"
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/survey/checked_trials.h"
 #include "harness/workload/survey/large_values.h"
@@ -192,7 +193,11 @@ StoreTraits ApiPlanner::traits(const PlanOptions& options, const Plan& like) {
 }
 
 std::string ApiPlanner::complete(const PlanOptions& options, Plan& plan) {
-  const ApiMenu& usual = surveyed(plan, {}).menu;
+  ApiMenu& usual = surveyed(plan, {}).menu;
+  if (options.events > kDrawnCallsMax && scripts_ == 0) {
+    note_gap(usual.pools.left_out, Gap::kLongerRuns, {}, grouped(kDrawnCallsMax));
+    news_.push_back(&usual);
+  }
   if (!fits_cascade_values(usual.pools, plan.workload.filler_bytes)) plan.workload.filler_bytes = 0;
   if (kind_of(plan) != KindOfRun::kCascade || !usual.offer.takes_cascade)
     draw_script(options, plan);

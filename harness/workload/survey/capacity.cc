@@ -12,18 +12,18 @@
 namespace causalcheck {
 namespace {
 
-// The shards of a cache do not fill up at the same time, so a run uses only a part of its room.
+// The shards of a store do not fill up at the same time, so a run uses only a part of its room.
 constexpr std::size_t kRoomOfAKey = 4;
 constexpr std::size_t kKeptLeast = 64;  // a run has up to 16 keys in each of its namespaces
 constexpr std::size_t kMoreKeys = 8000;
 
-}  // namespace
-
 bool may_hide_capacity(const ApiMenu& menu) {
   const model::Contract& contract = menu.contract;
-  return !contract.evicts && contract.says_it_evicts != false && !contract.capacity &&
-         !contract.is_in_folder && !contract.is_persistent;
+  return contract.is_owned && !contract.evicts && contract.says_it_evicts != false &&
+         !contract.capacity && !contract.is_in_folder && !contract.is_persistent;
 }
+
+}  // namespace
 
 CapacitySurvey::CapacitySurvey(const ApiMenu& menu, const Variety& variety, Plan empty,
                                Trials& trials)
@@ -47,7 +47,7 @@ bool CapacitySurvey::has_room_for(std::size_t keys) {
   return !bounded_ || keys <= bounded_->pools.keys_max;
 }
 
-// A store that drops keys and later holds many more was not full.
+// A store that refuses keys and later holds many more was not full.
 void CapacitySurvey::finish() {
   if (std::exchange(is_finished_, true) || trials_.is_late()) return;
   const Filled first = fill(kManyKeysMax, TrialScript::Length::kShort);
@@ -62,7 +62,7 @@ void CapacitySurvey::finish() {
   pools.keys_max = first.kept / kRoomOfAKey;
   pools.has_long_lists = false;
   note_gap(pools.left_out, Gap::kManyKeys, {},
-           fmt::format("no run had more than {} keys, because the store kept {} of {}",
+           fmt::format("no run had more than {} keys, because the store took only {} of {}",
                        pools.keys_max, first.kept, kManyKeysMax));
 }
 
@@ -79,14 +79,13 @@ CapacitySurvey::Filled CapacitySurvey::fill(std::size_t count, TrialScript::Leng
     const bool was_cut = length != TrialScript::Length::kWhole;
     return filled.finding && was_cut ? fill(count, TrialScript::Length::kWhole) : filled;
   }
-  filled.is_like_full =
-      !finds_nothing(history->api_calls[2 * count]) || is_clean_refusal(history->api_calls[count]);
+  filled.is_like_full = true;
   for (std::size_t i = 1; i <= count; ++i) {
     const ApiCall& put = history->api_calls[i];
     const ApiCall& get = history->api_calls[count + i];
     if (put.reply.is_ok() && get.reply.result == put.invocation.arguments.at(1)) {
       ++filled.kept;
-    } else if (!finds_nothing(get) || !(put.reply.is_ok() || is_clean_refusal(put))) {
+    } else if (!finds_nothing(get) || !is_clean_refusal(put)) {
       filled.is_like_full = false;
     }
   }

@@ -7,11 +7,8 @@
 
 namespace causalcheck {
 
-/// Whether the store may be a cache although it does not say so.
-[[nodiscard]] bool may_hide_capacity(const ApiMenu& menu);
-
-/// Finds out whether a store that declares no capacity is a cache. That takes thousands of calls,
-/// so it goes only as far as the runs so far need.
+/// Fills a store that declares no capacity, which may refuse further keys but not lose any. That
+/// takes thousands of calls, so it goes only as far as the runs so far need.
 class CapacitySurvey {
  public:
   /// `empty` is a plan without a script. `menu` and `trials` outlive this object.
@@ -21,13 +18,13 @@ class CapacitySurvey {
   [[nodiscard]] bool has_room_for(std::size_t keys);
   /// Fills the store as far as any run can.
   void finish();
-  /// Null unless the store has turned out to be a cache.
+  /// Null unless the store has turned out to be full.
   [[nodiscard]] const ApiMenu* bounded_menu() const { return bounded_ ? &*bounded_ : nullptr; }
 
  private:
   struct Filled {
     std::size_t kept = 0;
-    bool is_like_full = false;  // it kept the last key or refused it, and no result is wrong
+    bool is_like_full = false;  // it has kept or cleanly refused each key
     std::optional<TrialFinding> finding{};
   };
 

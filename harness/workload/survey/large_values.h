@@ -4,9 +4,9 @@
 
 namespace causalcheck {
 
-/// Makes the writes of `script`, which is of KindOfRun::kSizes, in a trial. They are larger than
-/// any others, so a store may fail them in any way. The script then ends before that section, and
-/// `menu` gets a hint. Returns whether that has happened. `empty` is a plan without a script.
+/// Makes the writes of `script`, which is of KindOfRun::kSizes, in a trial. If the store refuses
+/// one cleanly, the script ends before that section, and `menu` gets a hint. Returns whether that
+/// has happened. `empty` is a plan without a script.
 [[nodiscard]] bool drop_refused_sizes(ApiMenu& menu, Plan empty, Trials& trials,
                                       CallScript& script);
 

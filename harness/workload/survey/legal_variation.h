@@ -1,7 +1,5 @@
 #pragma once
 
-#include <span>
-
 #include "checker/invocation.h"
 
 // Tells a limit that a store has by design from a bug that looks like one.
@@ -17,10 +15,5 @@ namespace causalcheck {
 
 /// Whether a get returned no value.
 [[nodiscard]] bool finds_nothing(const ApiCall& get);
-
-/// Whether `gets[i]` shows that the store takes its key and that of a later put for the same,
-/// because they differ only in case, accents or punctuation. `gets` read the keys of `puts`.
-[[nodiscard]] bool shows_folded_key(std::span<const ApiCall> puts, std::span<const ApiCall> gets,
-                                    std::size_t i);
 
 }  // namespace causalcheck

@@ -54,6 +54,7 @@ class Survey : TrialScript {
     }
     for (const auto& judge : std::exchange(judges_, {})) judge(calls.data());
     std::erase_if(pools_.families, [](const KeyFamily& family) { return family.keys.empty(); });
+    limit_length_of_keys();
     if (first && !has_ended) {
       const bool is_explained = pools_.left_out.size() > known_limits || has_refused_;
       const History* const second = is_explained ? make_probes() : nullptr;
@@ -77,6 +78,15 @@ class Survey : TrialScript {
     try_clock();
     try_long_ttl();
     return run(Length::kInBudget);
+  }
+
+  // Runs make up further keys. With the prefix of a shared store, even a short one may be too long.
+  void limit_length_of_keys() {
+    std::size_t longest = 0;
+    for (const KeyFamily& family : pools_.families) {
+      for (const Datum& key : family.keys) longest = std::max(longest, key.text().size());
+    }
+    if (longest < longest_refused_key_) pools_.key_bytes_max = longest;
   }
 
   void report(const std::optional<TrialFinding>& finding) {
@@ -151,13 +161,9 @@ class Survey : TrialScript {
         refused.reply.status == ApiReply::Status::kRejected) {
       pools_.rejected_puts.push_back(refused.invocation.arguments);
     }
-    note_limit(what, family,
-               refused.start == 0 ? refused.reply.result.text() : failed_call_text(refused));
-  }
-
-  // What a store does to a slash is a gap of `separators` already.
-  void note_limit(Gap what, const std::string& family, const std::string& detail) {
-    note_gap(pools_.left_out, family == "paths" ? Gap::kPathKeys : what, family, detail);
+    // What a store does to a slash is a gap of `separators` already.
+    note_gap(pools_.left_out, family == "paths" ? Gap::kPathKeys : what, family,
+             refused.start == 0 ? refused.reply.result.text() : failed_call_text(refused));
   }
 
   bool new_store_takes(const Invocation& method, const Datum& arguments) {
@@ -200,9 +206,6 @@ class Survey : TrialScript {
       if (scans && is_untried(all[first + 2 * count])) {
         leave_out(Gap::kRefusedKeys, all[first + 2 * count], family.name);
         family.keys.clear();
-      } else if (family.may_differ) {
-        drop_if_it_varies(family, puts, gets,
-                          scans ? all[first + 2 * count].reply.result : Datum());
       }
     });
   }
@@ -221,66 +224,16 @@ class Survey : TrialScript {
       }
     }
     if (refused.empty()) return;
-    for (const ApiCall* const call : refused)
-      std::erase(family.keys, call->invocation.arguments.at(0));
+    for (const ApiCall* const call : refused) {
+      const Datum& key = call->invocation.arguments.at(0);
+      longest_refused_key_ = std::max(longest_refused_key_, key.text().size());
+      std::erase(family.keys, key);
+    }
     leave_out(Gap::kRefusedKeys, *refused.front(), family.name);
-  }
-
-  // One result that no folding explains keeps the family, and the checker then rejects it.
-  void drop_if_it_varies(KeyFamily& family, std::span<const ApiCall> puts,
-                         std::span<const ApiCall> gets, const Datum& rows) {
-    std::string differs = is_in_order(rows) ? "" : "they sort otherwise";
-    bool has_lagged = false;
-    for (std::size_t i = 0; i < puts.size(); ++i) {
-      const Datum& written = puts[i].invocation.arguments;
-      if (std::ranges::count(family.keys, written.at(0)) == 0) continue;
-      if (gets[i].reply.result == written.at(1) || is_evicted(gets[i])) continue;
-      const bool may_lag = !menu_.contract.reads_own_writes && gets[i].reply.is_ok();
-      if (!shows_folded_key(puts, gets, i)) {
-        if (!may_lag) return;
-        has_lagged = true;
-        continue;
-      }
-      differs = invocation_text(gets[i].invocation) + " did not return what was put there";
-    }
-    if (differs.empty() && has_lagged && folds_after_lag(family))
-      differs = "some of them are one key";
-    if (family.name == "paths" &&
-        pools_.left_out.contains(gap_text(Gap::kFoldedKeys, "separators")))
-      differs = "the store may rewrite a slash; list paths in the contract's keys if it does not";
-    if (differs.empty()) return;
-    family.keys.clear();
-    note_limit(Gap::kFoldedKeys, family.name, differs);
-  }
-
-  // A stale read says nothing about keys. Only the value of another key shows that they are folded.
-  bool folds_after_lag(const KeyFamily& family) {
-    constexpr std::size_t kRounds = 3;
-    const double pause_ms = std::clamp(contract_.lag_ms, 30.0, 300.0) / kRounds;
-    const std::size_t count = family.keys.size();
-    begin();
-    for (const Datum& key : family.keys) add(ApiVerb::kPut, {key, next_value()});
-    for (std::size_t round = 1; round <= kRounds; ++round) {
-      for (const Datum& key : family.keys) add(ApiVerb::kGet, {key});
-      plan().script[round * count].delays.pause_us = static_cast<std::uint32_t>(1000 * pause_ms);
-    }
-    const History* const history = run();
-    if (history == nullptr || history->api_calls.size() <= plan().script.size()) return false;
-    const std::span calls = std::span(history->api_calls).subspan(1, plan().script.size());
-    for (std::size_t i = 0; i < count; ++i) {
-      if (shows_folded_key(calls.first(count), calls.last(count), i)) return true;
-    }
-    return false;
   }
 
   [[nodiscard]] bool is_evicted(const ApiCall& get) const {
     return finds_nothing(get) && (menu_.contract.evicts || menu_.contract.capacity);
-  }
-
-  static bool is_in_order(const Datum& rows) {
-    const auto key = [](const Datum& row) { return row.is_list() ? row.at(0) : row; };
-    return std::is_sorted(rows.items().begin(), rows.items().end(),
-                          [&](const Datum& a, const Datum& b) { return key(a) < key(b); });
   }
 
   // A refusal is a limit only if it leaves the old value, and a plain one works in its place.
@@ -370,7 +323,7 @@ class Survey : TrialScript {
     });
   }
 
-  // Timers of 32 bits are a documented limit of many stores.
+  // It does not fit a timer of 32 bits.
   void try_long_ttl() {
     if (way_of(ApiVerb::kPutExpiring) == nullptr || !pools_.has_long_ttls) return;
     add(ApiVerb::kPutExpiring, {plain_key(5), next_value(), Datum::of_number(kLongTtlMs)});
@@ -378,13 +331,9 @@ class Survey : TrialScript {
     const std::size_t place = add(ApiVerb::kGet, {plain_key(5)});
     judges_.emplace_back([this, place](const ApiCall* calls) {
       const ApiCall& put = calls[place - 2];
-      if (is_untried(calls[place])) {
-        pools_.has_long_ttls = false;
-        return leave_out(Gap::kLongTtls, calls[place]);
-      }
-      if (!is_refused(put) && !(put.reply.is_ok() && finds_nothing(calls[place]))) return;
+      if (!is_untried(calls[place]) && !is_refused(put)) return;
       pools_.has_long_ttls = false;
-      note_gap(pools_.left_out, Gap::kLongTtls, {}, "such a value was refused, or expired at once");
+      leave_out(Gap::kLongTtls, is_refused(put) ? put : calls[place]);
     });
   }
 
@@ -473,6 +422,7 @@ class Survey : TrialScript {
   Trials& trials_;
   std::size_t first_wrong_call_ = SIZE_MAX;  // of the first probes, as an index into their history
   bool has_refused_ = false;
+  std::size_t longest_refused_key_ = 0;
 
   Pools pools_;
   /// Each gets the calls that were made, in the order of the script.

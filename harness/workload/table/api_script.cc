@@ -98,7 +98,7 @@ class ApiScriptMaker {
   void choose_layout() {
     if (kind_ == KindOfRun::kIoErrors) faults_.inject_io_errors_often();
     layout_.length = std::clamp<std::size_t>(options_.events * draws_.one_of<4>({1, 2, 4, 12}) / 4,
-                                             4, kScriptEntriesMax / 16);
+                                             4, kDrawnCallsMax);
     if (faults_.has_frequent_io_errors()) layout_.length = std::clamp(options_.events, 4U, 200U);
     if (kind_ == KindOfRun::kNoFaults) layout_.length = kTargetedCalls;
     if (faults_.has_long_faults())

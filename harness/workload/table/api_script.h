@@ -7,6 +7,9 @@
 
 namespace causalcheck {
 
+/// The most calls that a script is drawn with, beside its final reads and faults.
+inline constexpr std::size_t kDrawnCallsMax = kScriptEntriesMax / 16;
+
 /// Gives `plan` a script of calls from `menu`, with faults of the kinds that it has armed. A plan
 /// that names no kind, or one that `menu` cannot have, gets any short script and its name.
 /// Returns the number of keys that the script draws from.

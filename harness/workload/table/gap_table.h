@@ -15,7 +15,6 @@ enum class Gap : std::uint8_t {
   kLongValues,
   kUnusualValues,
   kRefusedKeys,
-  kFoldedKeys,
   kManyKeys,
   kEmptyLists,
   kLongLists,
@@ -50,6 +49,7 @@ enum class Gap : std::uint8_t {
   kPoint,
   // The rest are hints: the store does not promise them, or the chosen mode cannot reach them.
   kUnprefixedKeys,
+  kFillingOfSharedStore,
   kPathKeys,
   kByteKeys,
   kLargeValues,
@@ -65,6 +65,7 @@ enum class Gap : std::uint8_t {
   kReplication,
   kWriteCycles,
   kLargerStore,
+  kLongerRuns,
   kProgressDuringFaults,
   kProgressAfterFaults,
   kProgressAfterDiskError,
