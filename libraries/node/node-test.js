@@ -6,7 +6,7 @@ const path = require('node:path');
 const runner = require('node:test');
 const {fromMap, fromLevel, Rejected} = require('./api.js');
 const {served, callerPlace, checkArguments, duplicateName, runCampaign, serveTable, withSkip} = require('./testing.js');
-const {commandOfProcess, escapePattern, folderOfProcess, nodeFlags, packageRoot} = require('./testing-commands.js');
+const {commandOfProcess, escapePattern, folderOfProcess, globalSetupFlag, nodeFlags, packageRoot} = require('./testing-commands.js');
 
 /**
  * The runner's own object for a test or suite. It is the async resource of its function, and the only way to its ancestors.
@@ -15,10 +15,14 @@ const {commandOfProcess, escapePattern, folderOfProcess, nodeFlags, packageRoot}
  */
 
 const OF_LOADERS = /^(-r|-C|--(import|require|loader|conditions|env-file|experimental-))/;
+const OF_CONFIG_FILE = /^--(experimental-(default-)?)?config-file(=|$)/;
 const EXIT_DELAY_MS = 100;
+// With any value here the runner ignores `test.only`, as it does under --test. Only its own values change how it reports.
+const IGNORES_ONLY = {NODE_TEST_CONTEXT: 'causalcheck'};
 
-const launcher = process.env.NODE_TEST_CONTEXT ? commandOfProcess(process.ppid) : process.execArgv;
-const start = process.env.NODE_TEST_CONTEXT && launcher.includes('--test') ? folderOfProcess(process.ppid) : process.cwd();
+const isChildOfRunner = process.env.NODE_TEST_CONTEXT?.startsWith('child');
+const launcher = isChildOfRunner ? commandOfProcess(process.ppid) : process.execArgv;
+const start = isChildOfRunner && launcher.includes('--test') ? folderOfProcess(process.ppid) : process.cwd();
 const hasOwnProcess = !process.execArgv.includes('--test');  // false under --test-isolation=none
 const realSetTimeout = setTimeout;
 
@@ -93,7 +97,10 @@ function commandsFor(selected, entry) {
   const typed = flags.filter(([flag]) => launcher.includes(flag) || (!launcher.includes('--test') && OF_LOADERS.test(flag))).flat();
   // With --test, all arguments are globs of test files.
   const mode = rest.length > 0 || /[*?[\]{}()!\\]/.test(file) ? [] : ['--test'];
-  return {again: ['node', ...typed, ...mode, ...only], build: [...typed, ...rest],
+  const prefix = mode.length === 0 && process.env.NODE_TEST_CONTEXT ? ['env', `NODE_TEST_CONTEXT=${IGNORES_ONLY.NODE_TEST_CONTEXT}`] : [];
+  // The runner reads these for a test's process, and the second process inherits what the setup has done.
+  const setup = [...(isChildOfRunner ? launcher.filter((word) => OF_CONFIG_FILE.test(word)) : []), ...globalSetupFlag(process.execArgv)];
+  return {again: [...prefix, 'node', ...typed, ...setup, ...mode, ...only], build: [...typed, ...rest], env: IGNORES_ONLY,
           command: [process.execPath, ...flags.flat(), ...reporterFlags(), ...only]};
 }
 

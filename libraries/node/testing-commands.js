@@ -9,8 +9,9 @@ const OF_THE_RUNNER = /^--(test|watch|inspect(?!-port)|experimental-test-(covera
 const OF_DIAGNOSTICS = /^--(inspect|trace-|no-warnings|no-deprecation|disable-warning|enable-source-maps|stack-trace|(cpu|heap)-prof|max-old)/;
 const SECRET_FLAG = /^--([\w.-]*(?:password|passwd|secret|token|(?:api|access)[-_]?key)(?==)|[\w.-]+(?==.*:\/\/[^/]*:[^/]*@))/i;
 
-/** @param {string} text */
-const escapePattern = (text) => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+/** A pattern for exactly `text`, on one line and in characters that a terminal prints as they are. @param {string} text */
+const escapePattern = (text) => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&').replace(/[\p{C}\p{Zl}\p{Zp}]/gu,
+  (hidden) => hidden.split('').map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`).join(''));
 
 /** Empty if the process is gone or hidden. @param {number} pid @param {string} name */
 function processFile(pid, name) {
@@ -54,6 +55,9 @@ function flagGroups(words) {
 
 /** The flags of Node.js in `words`, without those of its test runner. @param {string[]} words */
 const nodeFlags = (words) => flagGroups(words).filter(([flag]) => !OF_THE_RUNNER.test(flag));
+
+/** The flag --test-global-setup in `words` as one word, if it is there. @param {string[]} words */
+const globalSetupFlag = (words) => joinValues(words, () => true).filter((word) => /^--test-global-setup=./.test(word)).slice(0, 1);
 
 /**
  * The flags in `words` whose names, in camel case, match one of `kinds`. Each is returned as one word, such as `--config=a.js`.
@@ -101,5 +105,5 @@ function buildWords(flags, start, root) {
   })))].sort();
 }
 
-module.exports = {buildWords, commandOfProcess, escapePattern, folderOfProcess, nodeFlags, packageRoot, parentOfProcess, selectFlags,
-                  shellCommand};
+module.exports = {buildWords, commandOfProcess, escapePattern, folderOfProcess, globalSetupFlag, nodeFlags, packageRoot, parentOfProcess,
+                  selectFlags, shellCommand};

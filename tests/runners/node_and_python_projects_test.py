@@ -86,6 +86,28 @@ class NodeTest(StoreProject):
         self.write("tests/a.js", NODE_HEAD + "process.chdir('tests'); test('map', () => table(process.argv[2] === 'bad'), options);")
         self.breaks_again("node tests/a.js bad")
 
+    def test_a_forgotten_only_is_ignored_as_by_the_runner(self) -> None:
+        for file in "tests/a.test.js", "tests/[id].test.js":
+            with self.subTest(file=file):
+                self.sh("rm -rf tests/*.js causalcheck-out")
+                self.write(file, NODE_HEAD + """runner.only('other', () => {});
+                    runner('outer', () => test('map', () => table(true), options));""")
+                self.breaks_again("node --test")
+
+    def test_again_keeps_the_global_setup_and_the_config_file(self) -> None:
+        self.write("setup.mjs", "export function globalSetup() { process.env.IS_BROKEN = 'yes'; }")
+        self.write("broken.mjs", "process.env.IS_BROKEN = 'yes';")
+        self.write("broken.json", '{"nodeOptions": {"import": ["./broken.mjs"]}}')
+        self.write("tests/a.test.js", NODE_HEAD + "test('map', () => table(process.env.IS_BROKEN), options);")
+        for flags in ("--test --test-global-setup ./setup.mjs", "--test-global-setup=./setup.mjs tests/a.test.js",
+                      "--test --experimental-config-file=broken.json"):
+            with self.subTest(flags=flags):
+                self.breaks_again(f"rm -rf causalcheck-out; node {flags}")
+
+    def test_again_selects_a_title_with_line_breaks(self) -> None:
+        self.write("tests/a.test.js", NODE_HEAD + r"test('a\n  map\r\t\u2028\u202e\u{e0041}', () => table(true), options);")
+        self.breaks_again("node --test")
+
     def test_hooks_run_but_no_sibling_and_an_open_handle_does_no_harm(self) -> None:
         self.write("tests/a.test.js", NODE_HEAD + """const note = (text) => require('node:fs').appendFileSync('notes', text);
             runner.before(() => note('<'));
