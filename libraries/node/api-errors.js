@@ -13,6 +13,7 @@ const {AdapterError} = require('./api-values.js');
 
 const STATEMENT_MAX = 160;
 const FRAMES_MAX = 8;
+const TEXT_MAX = 4000;
 const CAUSES_MAX = 8;
 const LIBRARY_FILE = /^(causalcheck|node-test|(api|simulation|testing|vitest|jest)(-\w+)?)\.m?js$/;
 const RUNNER_FILE = /\/node_modules\/(@?vitest|@?jest(-[\w-]+)?|expect|chai|tinypool|@sinonjs)\//;
@@ -84,11 +85,15 @@ function factsOf(error, kind = error?.name === 'AssertionError' || 'matcherResul
           stack: chain.map(stackOf).find((stack) => stack.length > 0) ?? []};
 }
 
+/** An assertion may quote whole values, and a response has a size limit. @param {string} text */
+const shortened = (text) => (text.length <= TEXT_MAX ? text : `${text.slice(0, TEXT_MAX).toWellFormed()}... (${text.length} characters)`);
+
 /** @param {unknown} error */
 function textOf(error) {
-  if (!isError(error)) return inspect(error, {breakLength: Infinity});
+  if (!isError(error)) return shortened(inspect(error, {breakLength: Infinity}));
   // A counterexample shows only the first line, and Jest prints the compared values below it.
-  return 'matcherResult' in Object(error) ? String(error).replace(/\s*\n\s*/g, ' ') : String(error);
+  const text = shortened(String(error));
+  return 'matcherResult' in Object(error) ? text.replace(/\s*\n\s*/g, ' ') : text;
 }
 
 /** @type {Map<string, string>} by the line of a stack trace */
@@ -117,7 +122,7 @@ const failsTest = (error) => factsOf(error).kind === 'assertion' || (['TypeError
 
 /** What a call that ended with `error` reports. @param {any} error @param {string} [kind] @returns {Problem} */
 function problemOf(error, kind) {
-  if (error instanceof Rejected && !kind) return ['rejected', error.message];
+  if (error instanceof Rejected && !kind) return ['rejected', shortened(error.message)];
   if (error instanceof AdapterError) return ['failed', String(error)];
   return ['threw', textOf(error), placeOf(error), factsOf(error, kind)];
 }

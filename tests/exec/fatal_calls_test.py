@@ -2,7 +2,7 @@
 
 import shutil
 
-from tests.program import SOURCE, UNTIMED, ProgramTest
+from tests.program import FIND_ONLY, SOURCE, UNTIMED, ProgramTest
 
 # `has` goes wrong after a `clear`. With a second argument, `size` has a bug of its own.
 NODE = f"""
@@ -66,6 +66,17 @@ class FatalCalls(ProgramTest):
     def test_the_controls_hold(self) -> None:
         self.fuzz("node store.js none", "--runs 30", 0)
         self.fuzz("python3 store.py none", "--runs 30", 0)
+
+    def test_a_long_assertion_is_shortened_since_a_response_has_a_size_limit(self) -> None:
+        self.write("long.py", """from causalcheck.api import serve
+def put(key, value):
+    assert False, "planted " + "x" * 100_000
+serve(lambda env: {"put": put, "get": lambda key: None}, disposable=True)""")
+        self.write("long.js", f"""const put = () => require('node:assert').fail('planted ' + 'x'.repeat(100_000));
+            require('{SOURCE}/libraries/node/api').serve(() => ({{put, get() {{}}}}), {{disposable: true}});""")
+        for command in "python3 long.py", "node long.js":
+            self.sh(f"causalcheck fuzz 'exec:{command} | tee responses' --seed 1 --events 4 {FIND_ONLY}", 1)
+            self.assertRegex(self.read("responses"), r"planted x{1000,5000}\.\.\. \(100\d+ characters\)")
 
     def test_a_promise_that_never_settles(self) -> None:
         result = self.fuzz("node store.js waits", "--runs 1000 --call-timeout 2s")

@@ -14,6 +14,7 @@ from . import Rejected, _Json
 LANGUAGE_ERRORS = (TypeError, AttributeError, IndexError, NameError, ArithmeticError)
 _FRAMES_MAX = 8
 _CAUSES_MAX = 8
+_TEXT_MAX = 4000
 _LIBRARY = os.path.dirname(__file__)
 _START = os.path.join(os.getcwd(), "")
 _HIDDEN_PACKAGES = (__package__, "_pytest", "pluggy", "unittest", "asyncio", "concurrent", "threading", "importlib")
@@ -29,6 +30,18 @@ class Outcomes:
     caught: tuple[type[BaseException], ...] = (Exception,)
     assertions: tuple[type[BaseException], ...] = (AssertionError,)
     skips: tuple[type[BaseException], ...] = ()
+
+
+def _shortened(text: str) -> str:
+    return text if len(text) <= _TEXT_MAX else f"{text[:_TEXT_MAX]}... ({len(text)} characters)"
+
+
+def text_of(error: BaseException | None) -> str:
+    """An assertion may quote whole values, and a response has a size limit."""
+    message = error.args[0] if error is not None and len(error.args) == 1 else None
+    if isinstance(message, str) and len(message) > _TEXT_MAX:  # the repr of all of it would be slow
+        return f"{type(error).__name__}({_shortened(message)!r})"
+    return _shortened(repr(error))
 
 
 def stack_of(error: BaseException) -> list[str]:
@@ -84,16 +97,16 @@ def _place_of(error: BaseException) -> str:
 def problem_of(error: BaseException, kind: str = "") -> tuple[object, ...]:
     """What a call that ended with `error` reports."""
     if isinstance(error, Rejected) and not kind:
-        return "rejected", str(error)
+        return "rejected", _shortened(str(error))
     if isinstance(error, AdapterError):
-        return "failed", repr(error)
-    return "threw", repr(error), _place_of(error), facts_of(error, kind)
+        return "failed", text_of(error)
+    return "threw", text_of(error), _place_of(error), facts_of(error, kind)
 
 
 def error_fields(error: BaseException, kind: str = "") -> _Json:
     """The fields of a response for an error outside a call."""
     facts = facts_of(error, kind)
-    return {"text": "\n    at ".join([repr(error), *facts["stack"]]), "facts": facts}
+    return {"text": "\n    at ".join([text_of(error), *facts["stack"]]), "facts": facts}
 
 
 unhandled: deque[BaseException] = deque(maxlen=1)

@@ -12,6 +12,7 @@ from collections.abc import Generator
 from typing import TYPE_CHECKING
 
 from . import _api_store, _api_watch, _Json
+from ._api_errors import text_of
 from ._replace import Replacement
 from ._steps import Runs, _TurnCaller, faults
 
@@ -42,7 +43,7 @@ class TableRuns(Runs):
         made = yield from self.freely(self.loop.in_worker(functools.partial(self.table.perform, request, "")))
         answer: _Json = {"outcome": "info", "text": "the store does not return"}
         if made.done():
-            answer = {"outcome": "info", "text": repr(made.exception())} if made.exception() else {"outcome": "ok", **made.result()}
+            answer = {"outcome": "info", "text": text_of(made.exception())} if made.exception() else {"outcome": "ok", **made.result()}
         if request["op"] == "hello":
             gc.freeze()  # the collections of send_report need not look at modules
             answer.update(in_turn=False, lock_step={"version": 1, "isolated": False, "faults": faults, "answers_500": True})

@@ -9,6 +9,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
 from . import _is_awaitable, _Json
+from ._api_errors import text_of
 from ._api_keys import keys_as_bytes
 
 if TYPE_CHECKING:
@@ -52,7 +53,7 @@ class Watch:
 
         def notify(first: Any, *rest: object) -> None:
             if isinstance(first, BaseException):
-                own.ended = repr(first)
+                own.ended = text_of(first)
             elif own.ended is None:
                 self.note(first if isinstance(first, list) else [(first, *rest)], own.is_closed, get)
 

@@ -18,7 +18,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from . import _Adapter, _Caller, _has, _is_async, _take_requests
-from ._api_errors import stack_of
+from ._api_errors import stack_of, text_of
 from ._clocks import seed_run, simulate_clocks
 from ._files import FileTimes
 from ._replace import Replacement, rebind
@@ -156,7 +156,7 @@ class Runs:
         traceback.print_exception(None, error, error.__traceback__)
         is_of_run = task.made_in is self.loop.tasks if isinstance(task, Task) else "handle" in context
         if is_of_run and not self.has_faults and not isinstance(error, (TimeoutError, asyncio.TimeoutError)):
-            self.unhandled.append((f"unhandled exception in the background: {error!r}", stack_of(error)))
+            self.unhandled.append((f"unhandled exception in the background: {text_of(error)}", stack_of(error)))
         else:
             self.warn(f"unhandled exception in the background: {error!r}")
 

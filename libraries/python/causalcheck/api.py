@@ -15,7 +15,7 @@ from collections.abc import Callable, MutableMapping, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar, cast
 
 from . import Rejected, Undecodable, _Adapter, _Caller, _check_options, _is_async_function, _Json, _print_error, _served_as, _Session
-from ._api_errors import LANGUAGE_ERRORS, Outcomes, error_fields, facts_of, note_loop_error, note_thread_error, take_unhandled
+from ._api_errors import LANGUAGE_ERRORS, Outcomes, error_fields, facts_of, note_loop_error, note_thread_error, take_unhandled, text_of
 from ._api_keys import has_byte_keys, keys_as_bytes
 from ._api_model import OwnModel, has_map
 from ._api_node import Invariant, Node, Nodes
@@ -364,7 +364,7 @@ class _ApiAdapter(_Adapter):
             if request["op"] == "hello" and isinstance(error, Outcomes.skips):
                 return {"skip": str(error) or "skipped"}
             _print_error()
-            return {"outcome": "info", **(error_fields(error) if is_setup else {"text": repr(error), "facts": facts_of(error)})}
+            return {"outcome": "info", **(error_fields(error) if is_setup else {"text": text_of(error), "facts": facts_of(error)})}
         stray = None if is_setup or self.is_of_api else take_unhandled()
         return {"outcome": "info", **error_fields(stray, "unhandled")} if stray else fields
 
