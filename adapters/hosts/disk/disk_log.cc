@@ -1,4 +1,6 @@
 // The log of a DiskModel, which only the page of a power loss reads.
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -20,6 +22,16 @@ void DiskModel::log(LoggedCall call) {
   ++logged_;
   if (log_.size() == kLoggedCallsMax) log_.pop_front();
   log_.push_back(std::move(call));
+}
+
+// The store's own folder is ".", and the one above it "..".
+void DiskModel::log_sync(const Node& node) {
+  using Kind = LoggedCall::Kind;
+  if (!S_ISDIR(node.type)) return log({Kind::kSync, nodes_[{node.device, node.inode}], node.name});
+  std::string name = node.name;
+  if (&node == root_.get()) name = hidden_prefix_.empty() ? "." : "..";
+  if (!hidden_prefix_.empty() && node.prefix == hidden_prefix_) name = ".";
+  log({.kind = Kind::kFolderSync, .name = std::move(name)});
 }
 
 // A later write to the same bytes shares their fate.
@@ -64,6 +76,8 @@ Datum DiskModel::account_of(const FolderImage& left, std::string_view losses, bo
           losses.contains(call->name + " undone") && undone.insert(call->name).second;
       calls.push_back(Datum::of_object(
           {{"call", "change"}, {"text", call->name}, {"fate", is_undone ? "lost" : Datum()}}));
+    } else if (call->kind == Kind::kFolderSync) {
+      calls.push_back(Datum::of_object({{"call", "sync-folder"}, {"folder", call->name}}));
     } else if (call->kind == Kind::kSync) {
       synced.insert(node.get());
       calls.push_back(Datum::of_object({{"call", "sync"}, {"file", file}}));

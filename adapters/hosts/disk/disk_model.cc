@@ -434,7 +434,7 @@ void DiskModel::sync_range(Node& file, std::uint64_t offset, std::uint64_t lengt
 }
 
 void DiskModel::sync(Node& node, SyncKind kind) {
-  log({LoggedCall::Kind::kSync, nodes_[{node.device, node.inode}], node.name});
+  log_sync(node);
   const std::uint64_t before = node.synced.size();
   node.has_cached_writes = false;
   const bool changes_unseen = !node.was_named || mapped_.contains({node.device, node.inode});

@@ -165,7 +165,7 @@ class DiskModel {
     FileWrite write{};
   };
   struct LoggedCall {
-    enum class Kind : std::uint8_t { kWrite, kSyncedWrite, kSync, kChange };
+    enum class Kind : std::uint8_t { kWrite, kSyncedWrite, kSync, kFolderSync, kChange };
     Kind kind = Kind::kWrite;
     std::weak_ptr<Node> node{};  // a strong one would keep a removed file
     std::string name{};          // of the node at that time; of a kChange its text
@@ -189,6 +189,7 @@ class DiskModel {
   [[nodiscard]] std::vector<pid_t> makers_of(const Change& change) const;
   void record_sizes(std::vector<NodePointer> files);
   void record_names(std::vector<NameEdit> edits);
+  void log_sync(const Node& node);
   void set_name(Node& node, const std::string& path) const;
   void record(Change change);
   void settle_writes(std::optional<pid_t> thread);

@@ -33,9 +33,16 @@ Fate fate_of(const Datum& call) {
   return found == kFates.end() ? Fate{} : *found;
 }
 
-/// Creating, renaming and removing change a directory, and not a file. They share a column.
+/// Creating, renaming and removing change a directory, and not a file. They share a column with
+/// the syncs that make them durable.
 std::string column_of(const Datum& call) {
-  return call["call"] == "change" ? "names in the folder" : call["file"].text();
+  const bool is_of_names = call["call"] == "change" || call["call"] == "sync-folder";
+  return is_of_names ? "names in the folder" : call["file"].text();
+}
+
+std::string folder_in_words(const std::string& name) {
+  if (name == ".") return "the folder";
+  return name == ".." ? "the folder's parent" : "the subfolder " + name;
 }
 
 /// The files that get a column: those that lost something, and then the ones used last. They are in
@@ -59,6 +66,7 @@ std::vector<std::string> file_columns(const std::vector<Datum>& calls) {
 std::string file_call_text(const Datum& call) {
   std::string text = call["text"].text();
   if (call["call"] == "sync") text = "sync";
+  if (call["call"] == "sync-folder") text = "sync of " + folder_in_words(call["folder"].text());
   if (call["call"] == "write")
     text = fmt::format("write {} bytes at {}", call["bytes"].json(), call["offset"].json());
   const Fate fate = fate_of(call);
