@@ -1,7 +1,9 @@
 #include "checker/clocks/logs/history_clocks.h"
 
 #include <algorithm>
+#include <map>
 #include <tuple>
+#include <utility>
 
 namespace causalcheck {
 
@@ -109,6 +111,12 @@ struct Item {
   std::uint32_t index = 0;  // of the event, or of the message
 };
 
+/// What one client has received on one topic.
+struct TopicDeliveries {
+  VectorClock clock{};  // those of the publishes, merged
+  Position last_end = 0;
+};
+
 class Stamper {
  public:
   explicit Stamper(const History& history)
@@ -116,7 +124,8 @@ class Stamper {
         timeline_(timeline_of(history)),
         places_(log_places(history, timeline_)),
         clocks_(history.clients.size() + 1),
-        published_(history.messages.size()) {
+        published_(history.messages.size()),
+        delivered_(history.clients.size()) {
     log_.processes = history.clients;
     log_.processes.push_back(log_lane_of(history));
     log_.names = history.messages;
@@ -170,13 +179,36 @@ class Stamper {
       }
     } else {
       if (op.slot != kNoSlot) text += " at offset " + std::to_string(op.slot);
-      stamped.receives = event.message;
+      if (note_delivery(op)) stamped.receives = event.message;
       clocks_[stamped.process].merge(published_[event.message]);
     }
     add(stamped, text);
     if (event.is_publish && timeline_.messages[event.message].send == event.operation) {
       published_[event.message] = clocks_[stamped.process];
     }
+  }
+
+  /// Whether the read `op` counts as a delivery. It does not if it comes to a cause after an effect
+  /// in a way that is legal, since a reader of the log would take that for a broken order.
+  bool note_delivery(const Operation& op) {
+    const VectorClock& sent = published_[op.message];
+    const auto has_effect = [&sent](const VectorClock& delivered) {
+      const ClockOrder order = compare(sent, delivered);
+      return order == ClockOrder::kBefore || order == ClockOrder::kEqual;
+    };
+    VectorClock& anywhere = delivered_[op.client];
+    TopicDeliveries& here = delivered_on_topic_[{op.client, op.topic}];
+    const Operation& send = history_.operations[timeline_.messages[op.message].send];
+    const bool may_land_late = final_outcome(send) == Outcome::kInfo;
+    const Declaration& declared = history_.declared;
+    const bool is_one_feed = declared.reads == Reads::kFeed && declared.scope == Scope::kAll;
+    const bool overlaps = declared.reads == Reads::kLatest && op.start < here.last_end;
+    const bool is_ordered = is_one_feed || (has_effect(here.clock) && !overlaps);
+    if (has_effect(anywhere) && (may_land_late || !is_ordered)) return false;
+    anywhere.merge(sent);
+    here.clock.merge(sent);
+    here.last_end = op.end;
+    return true;
   }
 
   void hold(MessageId message) {
@@ -204,6 +236,8 @@ class Stamper {
   std::vector<LogPlace> places_;
   std::vector<VectorClock> clocks_;     // per process
   std::vector<VectorClock> published_;  // per message: the clock of its publish
+  std::vector<VectorClock> delivered_;  // per client: the clocks of its deliveries, merged
+  std::map<std::pair<ClientId, TopicId>, TopicDeliveries> delivered_on_topic_{};
   StampedLog log_{};
 };
 
