@@ -11,17 +11,21 @@ causalcheck_embed_page(
     ${page}/model/holdback.js
     ${page}/model/shorthand.js
     ${page}/model/model.js
+    ${page}/model/remarks.js
     ${page}/model/layout.js
     ${page}/model/exports.js
     ${page}/model/fragment.js
     ${page}/model/compare.js
     ${page}/model/live_block.js
+    ${page}/model/queues.js
     ${page}/view/dom.js
     ${page}/view/places.js
     ${page}/view/labels.js
     ${page}/view/edges.js
     ${page}/view/lanes.js
     ${page}/view/timeline.js
+    ${page}/view/picture.js
+    ${page}/view/saving.js
     ${page}/view/inspector.js
     ${page}/view/overview.js
     ${page}/view/compare_view.js
@@ -30,6 +34,7 @@ causalcheck_embed_page(
     ${page}/view/lens.js
     ${page}/view/keys.js
     ${page}/view/app.js
+    ${page}/view/verdict.js
     ${page}/view/replicas.js
     ${page}/view/live.js
     ${page}/view/main.js
@@ -189,6 +194,7 @@ causalcheck_add_library(
     report/html_report.cc report/html_report.h
     report/markup.cc report/markup.h
     ${page_assets} report/page_assets.h
+    report/page_files.cc report/page_files.h
     report/timeline_svg.cc report/timeline_svg.h
     report/calls/call_picture.cc report/calls/call_picture.h
     report/calls/canvas.h

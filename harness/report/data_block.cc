@@ -12,11 +12,11 @@
 #include "checker/explain.h"
 #include "checker/timeline.h"
 #include "checker/views/explain_views.h"
-#include "harness/formats/history/shiviz/shiviz.h"
 #include "harness/formats/json/json_text.h"
 #include "harness/formats/json/json_writer.h"
 #include "harness/report/conflict/conflict.h"
 #include "harness/report/conflict/window.h"
+#include "harness/report/page_files.h"
 
 namespace causalcheck {
 namespace {
@@ -348,6 +348,8 @@ void run(JsonWriter& w, const ReportedRun& reported) {
     w.close(']');
   }
   w.texts("other", reported.file->other_lines);
+  // The page of a table has no timeline, and saves nothing.
+  if (part.whole() && history.api_calls.empty()) write_page_files(w, reported);
   w.key("violations");
   w.open('[');
   const History shown = with_short_names(history);
@@ -367,8 +369,6 @@ std::string data_block(const std::vector<ReportedRun>& runs, Grounding grounding
   w.number(1);
   w.key("grounding");
   w.text(grounding == Grounding::kInstrumentation ? "instrumentation" : "happened-before");
-  w.key("shiviz");
-  w.text(shiviz_head());
   w.key("runs");
   w.open('[');
   for (const ReportedRun& reported : runs) run(w, reported);

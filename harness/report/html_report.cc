@@ -44,14 +44,21 @@ std::string plural(std::size_t count, std::string_view one, std::string_view mor
   return fmt::format("{} {}{}", count, one, count == 1 ? "" : more);
 }
 
-/// `text` with a capital letter to begin with, unless it begins with the name of a client.
+/// `text` with a capital letter if it begins with an article. Any other word may be the user's.
 std::string opening(std::string text, const History& history) {
   const std::string first = text.substr(0, text.find(' '));
-  const bool is_name = std::ranges::contains(history.clients, first);
-  if (!is_name && !text.empty() && text[0] >= 'a' && text[0] <= 'z') {
+  const bool is_article = first == "a" || first == "an" || first == "the";
+  if (is_article && !std::ranges::contains(history.clients, first)) {
     text[0] = static_cast<char>(text[0] - 'a' + 'A');
   }
   return text;
+}
+
+/// "26 calls"
+std::string size_of_run(const ReportedRun& run) {
+  const History& history = run.file->history;
+  return history.api_calls.empty() ? plural(timeline_of(history).events.size(), "event")
+                                   : plural(run.report->counts.operations, "call");
 }
 
 /// A timeline needs a vector clock for each event and each client, here and in the browser.
@@ -131,9 +138,9 @@ class ReportPage {
     if (report_.runs.size() > 1) {
       add(out_,
           "<p>This page has two runs. It explains the first (<em>{}</em>). The second "
-          "(<em>{}</em>) "
+          "(<em>{}</em>, {}) "
           "is further down, and may use the same names for other things.</p>\n",
-          markup(report_.runs[0].name), markup(report_.runs[1].name));
+          markup(report_.runs[0].name), markup(report_.runs[1].name), size_of_run(report_.runs[1]));
     }
     add(out_, "<p class=\"facts\">{}</p>\n", markup(facts()));
     again();
@@ -168,7 +175,7 @@ class ReportPage {
     }
   }
 
-  /// "memory backend, topic chat, 3 clients, 5 events (shrunk from 214), seed 7, ..."
+  /// "memory backend, topic chat, 3 clients, 5 events, seed 7, ..."
   std::string facts() const {
     std::string text;
     const auto also = [&text](std::string_view fact) {
@@ -181,15 +188,7 @@ class ReportPage {
                                      : plural(shown_.topics.size(), "topic"));
     }
     also(plural(shown_.clients.size(), "client"));
-    std::string events = is_table() ? plural(judged_.counts.operations, "call")
-                                    : plural(timeline_.events.size(), "event");
-    for (std::size_t i = 1; i < report_.runs.size(); ++i) {
-      const History& other = report_.runs[i].file->history;
-      events += fmt::format(" ({} from {})", report_.runs.front().name,
-                            is_table() ? report_.runs[i].report->counts.operations
-                                       : timeline_of(other).events.size());
-    }
-    also(events);
+    also(size_of_run(report_.runs.front()));
     if (has_timeline_ && timeline_.events.size() > kPageEventsMax) {
       also(
           "too many for a page: it holds the conflict, its past and what is around it; the history "

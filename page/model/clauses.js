@@ -6,7 +6,7 @@ import { happensBefore } from './clocks.js';
 /** Pairs looked at for one row; what is beyond is not listed, and the row says so. */
 export const PAIRS_MAX = 400000;
 
-const COUNTED_MAX = 2000;
+export const COUNTED_MAX = 2000;
 
 export class Clauses {
   constructor(run, line, clocks, grounding) {

@@ -2,6 +2,7 @@
 // settings.
 import { NONE, isDrain, numberOf } from './run.js';
 import { PAST } from './clocks.js';
+import { remarksOf, searchesAllClauses } from './remarks.js';
 import { clientName, deed, eventSymbol, messageName, plural, topicName } from './words.js';
 
 const LOGS_OPEN_MAX = 3; // topics with a column of their own where no conflict chooses
@@ -19,9 +20,9 @@ export function defaultSettings() {
  * The lanes from left to right: the conflict's clients, its logs, then the other clients by their
  * number of events. Topics that are not in the conflict share one column, and so do the clients beyond
  * the first `fit` lanes, unless all are asked for. `hasBow`: the broken clause bends out of the first lane
- * and back.
+ * and back. With `keepsOrder` the other clients stay in the order of the run, whose numbers of events may change.
  */
-export function lanesOf(model, conflict, settings, fit = Infinity) {
+export function lanesOf(model, conflict, settings, fit = Infinity, keepsOrder = false) {
   const { run, line } = model;
   const inConflict = new Set();
   const topics = new Set();
@@ -38,8 +39,8 @@ export function lanesOf(model, conflict, settings, fit = Infinity) {
   const folded = all.filter((t) => !open.includes(t));
   const clients = run.clients.map((_, c) => c);
   const first = clients.filter((c) => inConflict.has(c));
-  const rest = clients.filter((c) => !inConflict.has(c))
-    .sort((a, b) => line.byClient[b].length - line.byClient[a].length || a - b);
+  const rest = clients.filter((c) => !inConflict.has(c));
+  if (!keepsOrder) rest.sort((a, b) => line.byClient[b].length - line.byClient[a].length || a - b);
   const hidden = new Set(settings.hiddenLanes);
   const others = rest.filter((c) => !hidden.has(`c${c}`));
   const room = settings.allLanes ? Infinity : fit - first.length - open.length - (folded.length > 0 ? 1 : 0);
@@ -127,7 +128,10 @@ function testsOf(model, conflict, selection, settings) {
   }
   if (settings.text.trim() !== '') {
     const wanted = settings.text.trim().toLowerCase();
-    add(`with "${settings.text.trim()}"`, (i) => textOf(model, i).toLowerCase().includes(wanted));
+    const remarks = remarksOf(model, conflict, model.order.filter((i) => settings.repeats || !model.repeats[i]));
+    const has = (text) => text.toLowerCase().includes(wanted);
+    add(`with "${settings.text.trim()}"${searchesAllClauses(model) ? '' : ' (clauses outside the conflict are not searched)'}`,
+      (i) => has(textOf(model, i)) || remarks(i).some(has));
   }
   if (clocks && settings.hiddenLanes.length > 0) {
     const clients = new Set(settings.hiddenLanes.filter((k) => k[0] === 'c').map((k) => Number(k.slice(1))));
@@ -253,7 +257,7 @@ export function waitWords(model, wait) {
   const { run } = model;
   const reader = clientName(run, wait.reader);
   const begin = `${messageName(run, wait.message)} would wait at ${reader} for ` +
-    `${messageName(run, wait.missing)}: needs ${clientName(run, wait.process)} ${wait.needs}, has ${wait.has}`;
+    `${messageName(run, wait.missing)}: needs ${plural(wait.needs, 'message')} of ${clientName(run, wait.process)}, has ${wait.has}`;
   if (wait.releasedEvent === NONE) return `${begin}; still waiting at the end of the run`;
   const held = heldEvents(model, wait);
   return `${begin}; released by ${eventSymbol(run, model.line, wait.releasedEvent)} ` +

@@ -56,13 +56,16 @@ export class LiveBlock {
         if (open) open[3] = record.at;
         break;
       }
-      case 'left': this.block.leaves.push([record.client, record.at]); break;
+      case 'left':
+        this.block.leaves.push([record.client, record.at]);
+        this.queues.delete(this.block.clients[record.client]);
+        break;
       case 'view_installed': this.block.views.push([record.client, record.at, record.view]); break;
       case 'ended':
         this.ended = true;
         Object.assign(this.block, {
           verdict: record.verdict, why: record.why, violations: record.violations.map((v) => this.placed(v)),
-          conflicted: record.conflicted.map((name) => this.message(name)), live: false,
+          conflicted: record.conflicted.map((name) => this.message(name)), files: record.files, live: false,
         });
         break;
       default:
@@ -143,8 +146,7 @@ export class LiveBlock {
 /** A record that says something about a queue, in words. */
 export function recordWords(record) {
   if (record.type === 'message_held') {
-    const { process, needed, present } = record.blocked_by ?? {};
-    return `message_held: ${record.message} at ${record.at}, blocked by ${process}: needed ${needed}, present ${present}`;
+    return `message_held: ${record.message} at ${record.at}${record.blocked_by ? `, blocked by ${record.blocked_by.process}` : ''}`;
   }
   if (record.type === 'message_delivered') {
     return `message_delivered: ${record.message} at ${record.at}${record.by ? `, after ${record.by}` : ', given up'}`;

@@ -39,6 +39,7 @@ export function readRun(block) {
     leaves: block.leaves.map(([client, at]) => ({ client, at })),
     views: (block.views ?? []).map(([client, at, name]) => ({ client, at, name })),
     other: block.other,
+    files: block.files ?? {}, // packed, as the program wrote them
     violations: block.violations.map(readViolation),
     leftOut: block.left_out ?? 0,
     isLive: block.live === true, // it goes on: what has not returned yet may still

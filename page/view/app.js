@@ -3,7 +3,6 @@ import { NONE, isDrain, numberOf } from '../model/run.js';
 import { PAST, coneOf } from '../model/clocks.js';
 import { modelOf } from '../model/model.js';
 import { announcement, defaultSettings, lanesOf, rowsOf } from '../model/layout.js';
-import { chromeTrace, historyLine, historyOfRows, shivizLog } from '../model/exports.js';
 import { fromFragment, toFragment } from '../model/fragment.js';
 import { shorthandOf } from '../model/shorthand.js';
 import { clientName, eventSymbol, plural, symbolText } from '../model/words.js';
@@ -15,6 +14,7 @@ import { ROW, lanesThatFit } from './places.js';
 import { drawLens, stripClient, strips } from './lens.js';
 import { inspect } from './inspector.js';
 import { Overview } from './overview.js';
+import { savingLacks } from './saving.js';
 import { Timeline } from './timeline.js';
 import { toolbar } from './toolbar.js';
 
@@ -30,7 +30,7 @@ export class App {
     this.models = [];
     /** @type {string | undefined} */
     this.opening = undefined;
-    this.options = { clauses: 'new', raw: false };
+    this.options = { clauses: 'new' };
     this.compare = false;
     this.hover = null;
     this.filterBox = h('input', { type: 'search', 'aria-label': 'Filter by text', placeholder: 'symbol, message, words\u2026' });
@@ -66,7 +66,7 @@ export class App {
     this.stage = h('div', { class: 'stage' }, this.overview.canvas, this.timeline.scroller, this.inspector);
     root.append(h('h2', null, 'The run'), this.tools, this.headline, this.words, this.legend, this.stage, this.compareBox, this.lens, this.status, this.help);
     this.timeline.grid.addEventListener('keydown', (event) => pressed(this, event));
-    window.addEventListener('hashchange', () => { if (location.hash !== this.written) this.fromLink(); });
+    window.addEventListener('hashchange', () => this.followLink());
     window.addEventListener('resize', () => this.redraw());
     this.fromLink();
   }
@@ -76,6 +76,18 @@ export class App {
   model_(index) {
     this.models[index] ??= modelOf(this.block.runs[index], this.block.grounding);
     return this.models[index];
+  }
+
+  /** A link to a part of the page, such as "Skip to the run", leaves selection and filters as they are. */
+  followLink() {
+    if (location.hash === this.written) return;
+    const part = document.getElementById(location.hash.slice(1));
+    if (!part) {
+      this.fromLink();
+      return;
+    }
+    if (part === this.root) this.timeline.grid.focus({ preventScroll: true });
+    this.link();
   }
 
   fromLink() {
@@ -107,11 +119,11 @@ export class App {
     };
   }
 
-  /** Computes lanes and rows anew and shows them, with the focus on `operation` if it is there. */
-  refresh(operation = this.activeOperation(), center = false) {
+  /** Computes lanes and rows anew and shows them, with the focus on `operation` if it is there. With `stays` it does not scroll. */
+  refresh(operation = this.activeOperation(), center = false, stays = false) {
     const { model, settings } = this;
     this.fit = lanesThatFit(this.timeline.room());
-    this.lanes = lanesOf(model, this.conflict, settings, this.fit);
+    this.lanes = lanesOf(model, this.conflict, settings, this.fit, this.isLive);
     this.shown = rowsOf(model, this.conflict, this.selection, settings);
     this.stage.hidden = this.compare;
     this.stage.style.display = this.compare ? 'none' : '';
@@ -140,7 +152,7 @@ export class App {
     this.active = Math.max(0, Math.min(row < 0 ? this.nearest(operation) : row, this.shown.rows.length - 1));
     const content = this.shown.rows.length * ROW + 90;
     this.stage.classList.toggle('short', content < 440);
-    if (this.shown.rows.length > 0) this.timeline.reveal(this.active, center);
+    if (this.shown.rows.length > 0 && !stays) this.timeline.reveal(this.active, center);
     this.timeline.draw(true);
     this.show();
     drawLens(this);
@@ -169,7 +181,7 @@ export class App {
   drawTools() {
     this.pastOffered = this.hasPast();
     const { run, conflicts } = this.model;
-    const state = JSON.stringify([this.runIndex, this.compare, this.conflictIndex, this.settings, this.options, this.pastOffered,
+    const state = JSON.stringify([this.runIndex, this.compare, this.conflictIndex, this.settings, this.options, this.pastOffered, savingLacks(this),
       run.clients, run.topics, conflicts.map(({ violation }) => violation.guarantees), this.lanes.lanes.map(({ key }) => key)]);
     if (state === this.toolsState) return;
     this.toolsState = state;
@@ -224,7 +236,15 @@ export class App {
     this.selection = null;
     if (selected !== NONE && selected < run.count) this.selectOperation(selected);
     const newest = order.length === 0 ? NONE : order.reduce((a, b) => (isDrain(run, b) || numberOf(run, b) >= numberOf(run, a) ? b : a));
-    this.refresh(follow ? newest : this.activeOperation());
+    this.refresh(follow ? newest : this.activeOperation(), false, !follow);
+  }
+
+  /** Another run takes the place of one that grew. */
+  begin(block, grounding) {
+    this.block = { ...this.block, grounding, runs: [block] };
+    this.models = [];
+    this.hover = null;
+    this.fromLink();
   }
 
   /** Scrolls the page to the row with the focus. */
@@ -306,6 +326,14 @@ export class App {
     this.focus(row);
   }
 
+  /** The same from elsewhere on the page, which then scrolls to the row. A filter that hides it goes. */
+  goToOperation(operation) {
+    if (this.timeline.places.rowOf[operation] === NONE) this.clearFilter();
+    this.focusOperation(operation);
+    this.timeline.grid.focus({ preventScroll: true });
+    this.showInPage();
+  }
+
   select(row) {
     this.active = row;
     this.hover = null;
@@ -347,8 +375,8 @@ export class App {
       this.words.textContent = this.shown.words; // no longer what was said
       const active = this.shown.rows[this.active];
       if (active && !this.isLive) this.status.textContent = announcement(this.model, this.conflict, active, this.active, this.shown.rows.length);
-      this.link();
     }
+    this.link();
     this.soon();
   }
 
@@ -401,35 +429,6 @@ export class App {
     if (text !== location.hash) history.replaceState(null, '', text === '' ? location.pathname + location.search : text);
   }
 
-  // -- what rows show ------------------------------------------------------------------------------
-
-  rawLine(i) {
-    const text = historyLine(this.model.run, i);
-    return text.length > 600 ? `${text.slice(0, 600)}\u2026` : text;
-  }
-
-  waitsAt(operation) {
-    if (this.waitMap?.model !== this.model) {
-      const map = new Map();
-      for (const wait of this.model.waits) {
-        if (!map.has(wait.observed)) map.set(wait.observed, []);
-        map.get(wait.observed).push(wait);
-      }
-      this.waitMap = { model: this.model, map };
-    }
-    return this.waitMap.map.get(operation) ?? [];
-  }
-
-  firstRowOf(fault) {
-    const row = this.shown.rows[this.timeline.places.rowAt(fault.start)];
-    return row && !row.folded ? row.operation : NONE;
-  }
-
-  leaveRow(leave) {
-    const row = this.shown.rows[Math.max(0, this.timeline.places.rowAt(leave.at) - 1)];
-    return row && !row.folded ? row.operation : NONE;
-  }
-
   // -- copying -------------------------------------------------------------------------------------
 
   /** The selection's past, or the conflict's, as shorthand. */
@@ -446,27 +445,6 @@ export class App {
     }
     if (chosen.size === 0) for (let i = 0; i < run.count; ++i) chosen.add(i);
     return shorthandOf(run, [...chosen]);
-  }
-
-  /** What can be saved from the page, as [name of the file, type, text]. */
-  exportOf(kind) {
-    const { run, line } = this.model;
-    switch (kind) {
-      case 'history': {
-        const shown = this.shown.rows.flatMap((row) => row.members ?? [row.operation]);
-        return ['history.jsonl', 'application/jsonl', historyOfRows(run, shown)];
-      }
-      case 'shiviz': return ['shiviz.log', 'text/plain', shivizLog(run, line, this.block.shiviz)];
-      case 'chrome': return ['trace.json', 'application/json', chromeTrace(run)];
-      default: return ['lanes.svg', 'image/svg+xml', this.timeline.svgText()];
-    }
-  }
-
-  save(kind) {
-    const [name, type, text] = this.exportOf(kind);
-    const address = URL.createObjectURL(new Blob([text], { type }));
-    h('a', { href: address, download: name }).click();
-    setTimeout(() => URL.revokeObjectURL(address), 1000);
   }
 
   async copyTest() {

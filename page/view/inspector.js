@@ -25,7 +25,7 @@ export function inspect(app, row) {
     relations(app, row.event, parts);
     clauses(app, row.event, parts);
   }
-  const waits = app.waitsAt(i);
+  const waits = model.waits.filter(({ observed }) => observed === i);
   if (waits.length > 0) {
     parts.push(h('h4', null, 'Hold-back'));
     for (const wait of waits) parts.push(h('p', null, `${waitWords(model, wait)}.`));
@@ -36,7 +36,6 @@ export function inspect(app, row) {
       `${fault.kind}${fault.target ? ` of ${fault.target}` : ''}, ` +
       `${fault.start}..${fault.end === Infinity ? 'the end' : fault.end}`))));
   }
-  parts.push(h('h4', null, 'As recorded'), h('pre', null, app.rawLine(i)));
   return parts;
 }
 
@@ -52,6 +51,7 @@ function facts(run, i) {
     : `called at ${run.start[i]}, returned at ${run.end[i]}`);
   if (run.session && run.session[i] !== 1) words.push(`session ${run.session[i]}`);
   if (run.node && run.node[i] > 0) words.push(`node ${run.nodes[run.node[i] - 1]}`);
+  if (run.foreign[i]) words.push('not a message of this run');
   if (isDrain(run, i)) words.push('read at the end');
   return words.join(', ');
 }

@@ -48,7 +48,7 @@ export function drawLens(app) {
   }
   const rows = model.waits.slice(0, LENS_MAX).map((wait) => h('tr', null,
     h('td', null, clientName(run, wait.reader)), h('td', null, messageName(run, wait.message)),
-    h('td', null, h('button', { type: 'button', onclick: () => app.focusOperation(wait.observed) }, eventSymbol(run, line, wait.event))),
+    h('td', null, h('button', { type: 'button', onclick: () => app.goToOperation(wait.observed) }, eventSymbol(run, line, wait.event))),
     h('td', null, `${messageName(run, wait.missing)} (${clientName(run, wait.process)} ${wait.needs} / ${wait.has})`),
     h('td', null, wait.releasedEvent === NONE ? 'still waiting at the end of the run' : eventSymbol(run, line, wait.releasedEvent)),
     h('td', null, heldEvents(model, wait)), h('td', null, waitWords(model, wait))));
@@ -59,11 +59,13 @@ export function drawLens(app) {
       h('td', null, 'the missing message was overwritten before this client looked')));
   }
   const left = model.waits.length + model.neverNeeded.length - rows.length;
-  const heads = ['reader', 'message', 'arrived', 'missing (needed / present)', 'released by', 'events held', 'in words'];
+  const heads = ['reader', 'message', 'arrived', 'missing (messages needed / present)', 'released by', 'events held', 'in words'];
   const held = model.waits.length === 0
     ? `nothing to hold back; ${plural(model.neverNeeded.length, 'message')} overwritten before a client looked`
     : `a causal receiver would have held back ${plural(model.waits.length, 'message')}`;
-  app.lens.replaceChildren(h('details', { open: model.waits.length > 0 && model.waits.length <= 12 },
+  // A live view draws it anew with each record.
+  const wasOpen = app.isLive ? app.lens.querySelector('details')?.open : undefined;
+  app.lens.replaceChildren(h('details', { open: wasOpen ?? (model.waits.length > 0 && model.waits.length <= 12) },
     h('summary', null, h('strong', null, 'Hold-back lens: '), held),
     h('table', null, h('thead', null, h('tr', null, ...heads.map((head) => h('th', { scope: 'col' }, head)))),
       h('tbody', null, ...rows)),

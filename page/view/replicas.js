@@ -11,6 +11,7 @@ export class ReplicaBoard {
    */
   constructor({ title, names, legend }, root) {
     this.title = title;
+    /** @type {'holds' | 'breaks' | 'unknown'} */
     this.verdict = 'holds';
     this.sentence = '';
     this.ended = false;
@@ -39,15 +40,5 @@ export class ReplicaBoard {
       ...record.cells.map(({ read, chips }) => h('td', { class: read ? 'read' : 'idle' }, ...entryElements(chips))),
       h('td', null, record.note)));
     if (follow) this.scroller.scrollTop = this.scroller.scrollHeight;
-  }
-
-  /** @param {HTMLElement} head */
-  drawVerdict(head) {
-    const mark = { holds: '\u2713', breaks: '\u2717', unknown: '?' }[this.verdict];
-    head.className = `verdict ${this.verdict}`;
-    head.replaceChildren(
-      h('h1', null, h('span', { class: 'mark', 'aria-hidden': 'true' }, mark), ` ${this.verdict}${this.ended ? '' : ' so far'}`),
-      h('p', { class: 'sentence' }, this.sentence),
-      h('p', { class: 'facts' }, `${this.title}${this.ended ? ' \u00b7 ended' : ''}`));
   }
 }

@@ -1,10 +1,11 @@
 // The grid of rows: only those in view are in the page. One tab stop; the row with the focus is its
 // active descendant.
-import { NONE, faultsAt, numberOf } from '../model/run.js';
+import { NONE, numberOf } from '../model/run.js';
 import { CONCURRENT, FUTURE, PAST } from '../model/clocks.js';
 import { edgeOf } from '../model/model.js';
-import { clauseLabel, clientName, deed, eventSymbol, middleOut, plural, topicName, verdictOf } from '../model/words.js';
-import { h, s } from './dom.js';
+import { chipsOf, clauseWords, refutationWords } from '../model/remarks.js';
+import { clientName, deed, eventSymbol, middleOut, plural, topicName } from '../model/words.js';
+import { h } from './dom.js';
 import { drawLanes } from './lanes.js';
 import { NUMBER, Places, ROW } from './places.js';
 
@@ -13,9 +14,6 @@ const CLAUSES_SHOWN = 6;
 const NAME_ROOM = 24; // characters of a name in a row; the panel has all of it
 const GAP_STEP = 7; // pixels a position, when rows are spaced by them
 const GAP_MAX = 84;
-// What a style sheet says of a drawing, as attributes of SVG.
-const DRAWN = ['fill', 'stroke', 'stroke-width', 'stroke-dasharray', 'stroke-opacity', 'opacity', 'paint-order',
-  'font-family', 'font-size', 'font-weight'];
 const CONE = { [PAST]: ['\u2191', 'in its past'], [FUTURE]: ['\u2193', 'in its future'], [CONCURRENT]: ['\u2225', 'concurrent'] };
 
 export class Timeline {
@@ -56,6 +54,7 @@ export class Timeline {
     });
     tops[rows.length] = y;
     this.places = new Places(model, lanes, rows, tops, this.room());
+    this.chips = chipsOf(model, rows.map(({ operation }) => operation));
     this.body.style.height = `${y + 6}px`;
     this.width = 0; // of the longest row so far
     this.grid.style.minWidth = '';
@@ -162,44 +161,6 @@ export class Timeline {
     this.body.querySelector('svg.lanes')?.replaceWith(this.lanesOf(...this.window));
   }
 
-  /**
-   * The lanes in view as an SVG of its own, with heads, numbers and annotations: what style sheets say
-   * becomes attributes.
-   */
-  svgText() {
-    const lanes = this.body.querySelector('svg.lanes');
-    const { top, height } = lanes.getBoundingClientRect();
-    const picture = s('svg', { xmlns: 'http://www.w3.org/2000/svg', height: height + ROW });
-    const styled = (element, original) => {
-      const style = getComputedStyle(original);
-      for (const name of DRAWN) {
-        const value = style.getPropertyValue(name);
-        if (value !== '') element.setAttribute(name, value);
-      }
-      return element;
-    };
-    const text = (original, x, y, anchor, words) => styled(s('text', { x, y, 'text-anchor': anchor, fill: getComputedStyle(original).color }, words), original);
-    const copy = lanes.cloneNode(true);
-    const originals = lanes.querySelectorAll('*');
-    copy.querySelectorAll('*').forEach((element, k) => styled(element, originals[k]));
-    copy.removeAttribute('style');
-    copy.setAttribute('y', ROW);
-    const texts = [...this.headRow.querySelectorAll('button')].map((head) =>
-      text(head, NUMBER + parseFloat(head.style.left), 22, 'middle', head.textContent));
-    let width = this.places.width;
-    for (const row of this.body.querySelectorAll('.row')) {
-      const y = row.getBoundingClientRect().top - top + ROW + ROW / 2 + 4;
-      const note = row.querySelector('.note');
-      const words = [...note.childNodes].map((node) => node.textContent.trim()).join('  ');
-      texts.push(text(row.querySelector('.num'), NUMBER - 10, y, 'end', row.querySelector('.num').textContent),
-        text(note, this.places.width, y, 'start', words));
-      width = Math.max(width, note.getBoundingClientRect().right - row.getBoundingClientRect().left);
-    }
-    picture.setAttribute('width', width);
-    picture.append(s('rect', { width: '100%', height: '100%', fill: getComputedStyle(document.body).backgroundColor }), copy, ...texts);
-    return new XMLSerializer().serializeToString(picture);
-  }
-
   rowElement(r) {
     const row = this.places.rows[r];
     const { app } = this;
@@ -209,7 +170,6 @@ export class Timeline {
     if (row.folded) classes.push('folded');
     if (app.scene.dims(row)) classes.push('dim');
     const number = numberOf(run, i);
-    const faults = faultsAt(run, i);
     const element = h('div', {
       class: classes.join(' '), role: 'row', id: `row-${r}`, 'data-row': r, 'aria-rowindex': r + 2,
       'aria-selected': app.selection?.operation === i && !row.folded ? 'true' : 'false',
@@ -226,7 +186,7 @@ export class Timeline {
     lanes.style.flex = 'none';
     element.append(
       h('div', { class: 'num', role: 'gridcell' }, mark, row.folded ? `${row.from}\u2013${row.to}` : String(number)),
-      lanes, row.folded ? this.foldNote(row) : this.note(row, faults));
+      lanes, row.folded ? this.foldNote(row) : this.note(row));
     return element;
   }
 
@@ -235,41 +195,24 @@ export class Timeline {
       `${plural(row.folded, 'operation')} folded (click to unfold)`);
   }
 
-  note(row, faults) {
+  note(row) {
     const { app } = this;
     const { model } = app;
     const { run, line } = model;
     const i = row.operation;
     const note = h('div', { class: 'note', role: 'gridcell' });
-    if (app.options.raw) {
-      note.append(h('code', null, app.rawLine(i)));
-      return note;
-    }
     if (row.event !== NONE) note.append(h('span', { class: 'sym' }, middleOut(eventSymbol(run, line, row.event), NAME_ROOM)));
     const who = clientName(run, run.client[i]);
     // A long name is not said twice.
     note.append(`${row.event !== NONE && who.length > NAME_ROOM / 2 ? '' : `${middleOut(who, NAME_ROOM)} `}${deed(run, i, NAME_ROOM)}`);
     if (run.topics.length > 1) note.append(` on ${middleOut(topicName(run, run.topic[i]), NAME_ROOM)}`);
     if (app.conflict?.refuted === i) {
-      note.append(h('span', { class: 'clause false', id: 'refuted' }, `\u2717 FALSE: ${app.conflict.violation.refutation}`));
+      note.append(h('span', { class: 'clause false', id: 'refuted' }, refutationWords(app.conflict)));
     }
     const clauses = row.event !== NONE && app.options.clauses !== 'none' ? this.clausesOf(row) : [];
     // What the conflict is about comes first: a narrow page cuts the end.
     note.append(...clauses.filter(({ id }) => id));
-    for (const fault of faults) {
-      if (app.firstRowOf(fault) !== i) continue;
-      note.append(h('span', { class: 'chip' }, `${fault.kind}${fault.target ? ` of ${fault.target}` : ''} begins`));
-    }
-    for (const view of run.views) {
-      if (app.leaveRow(view) !== i) continue;
-      note.append(h('span', { class: 'chip' }, `${clientName(run, view.client)} installs ${view.name}`));
-    }
-    for (const leave of run.leaves) {
-      if (app.leaveRow(leave) === i) note.append(h('span', { class: 'chip' }, `${clientName(run, leave.client)} leaves`));
-    }
-    for (const wait of app.waitsAt(i)) {
-      note.append(h('span', { class: 'chip' }, `would wait for ${eventSymbol(run, line, line.publishOf[wait.missing])}`));
-    }
+    for (const text of this.chips.get(i) ?? []) note.append(h('span', { class: 'chip' }, text));
     note.append(...clauses.filter(({ id }) => !id));
     return note;
   }
@@ -277,7 +220,6 @@ export class Timeline {
   /** The clauses that a row adds, as elements; those of the conflict have an id, and come first. */
   clausesOf(row) {
     const { app } = this;
-    const { run } = app.model;
     const clauses = app.model.clauses.of(row.event);
     const edges = app.conflict?.edges ?? [];
     const elements = [];
@@ -287,13 +229,11 @@ export class Timeline {
     for (const { clause, k, edge } of ranked) {
       if (app.options.clauses === 'cycle' && !edge) continue;
       if (shown++ >= CLAUSES_SHOWN && app.options.clauses !== 'all') continue;
-      const verdict = verdictOf(app.model.clauses, clause, edge);
-      const isFalse = verdict.endsWith('FALSE');
-      const label = `${edge ? `${edge.index} ` : ''}${clauseLabel(run, clause)}`;
+      const { text, isFalse } = clauseWords(app.model, clause, edge);
       elements.push(h('span', {
         class: `clause${edge ? ' in-cycle' : ''}${isFalse ? ' false' : ''}`, 'data-clause': k,
         id: edge ? `clause-${edge.index}` : null,
-      }, isFalse ? `${verdict} ${label}` : `${label} ${verdict}`.trimEnd()));
+      }, text));
     }
     if (shown > CLAUSES_SHOWN && app.options.clauses !== 'all') {
       elements.push(h('span', { class: 'clause' }, `+${shown - CLAUSES_SHOWN} more`));

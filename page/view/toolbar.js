@@ -1,6 +1,7 @@
 // Everything above the rows: which run, which conflict, and what is shown.
 import { clientName, topicName } from '../model/words.js';
 import { h } from './dom.js';
+import { savingMenu } from './saving.js';
 
 function select(label, value, options, onchange) {
   return h('label', null, label, h('select', { onchange: (event) => onchange(event.target.value) },
@@ -48,12 +49,8 @@ export function toolbar(app) {
     toggle('every read', settings.repeats, () => app.change({ repeats: !settings.repeats }), 'also reads that brought nothing new'),
     settings.allLanes || app.lanes.lanes.some(({ client, topic }) => client === topic)
       ? toggle('every lane', settings.allLanes, () => app.change({ allLanes: !settings.allLanes }), 'a lane for each client and each log') : null,
-    toggle('raw', app.options.raw, () => app.option({ raw: !app.options.raw }), 'operations as they were recorded'),
     h('button', { type: 'button', onclick: () => app.copyTest() }, 'copy as test'),
-    h('select', { 'aria-label': 'Save', onchange: (event) => { app.save(event.target.value); event.target.value = ''; } },
-      ...[['', 'save\u2026'], ['history', 'what is shown, as a history'], ['svg', 'the lanes in view, as SVG'],
-        ['shiviz', 'the run, for ShiViz'], ['chrome', 'the run, as a Chrome trace']]
-        .map(([value, text]) => h('option', { value }, text))),
+    savingMenu(app),
     settings.hiddenLanes.length > 0
       ? h('button', { type: 'button', onclick: () => app.change({ hiddenLanes: [] }) }, 'show all lanes') : null,
     app.isFiltered() ? h('button', { type: 'button', onclick: () => app.clearFilter() }, 'clear filter') : null,

@@ -7,6 +7,7 @@
 //   page_facts FIXTURES      every history that FIXTURES/expected.json names
 //   page_facts --random N    N random histories, the same every time
 //   page_facts --page        an empty page, with the script and the style sheet that were built in
+//   page_facts --planted     the planted bugs, and what it takes to show them
 #include <rapidcheck.h>
 
 #include <cstdio>
@@ -21,6 +22,7 @@
 #include "checker/holdback/holdback.h"
 #include "checker/shorthand/shorthand.h"
 #include "checker/timeline.h"
+#include "fixtures/bugs/planted_bug.h"
 #include "harness/formats/history/history_file.h"
 #include "harness/report/data_block.h"
 #include "harness/report/html_report.h"
@@ -116,6 +118,17 @@ int print_random(int count) {
   return EXIT_SUCCESS;
 }
 
+int print_planted() {
+  for (const PlantedBug& bug : planted_bugs()) {
+    const json line{{"bug", bug.name},
+                    {"faults", bug.faults},
+                    {"topics", bug.topics},
+                    {"pipeline", bug.pipeline}};
+    std::printf("%s\n", line.dump().c_str());
+  }
+  return EXIT_SUCCESS;
+}
+
 }  // namespace
 }  // namespace causalcheck
 
@@ -128,7 +141,8 @@ int main(int argc, char** argv) {
                 causalcheck::page_script_element().c_str());
     return EXIT_SUCCESS;
   }
+  if (argc == 2 && std::string(argv[1]) == "--planted") return causalcheck::print_planted();
   if (argc == 2) return causalcheck::print_fixtures(argv[1]);
-  std::fprintf(stderr, "usage: page_facts FIXTURES | --random N | --page\n");
+  std::fprintf(stderr, "usage: page_facts FIXTURES | --random N | --page | --planted\n");
   return EXIT_FAILURE;
 }

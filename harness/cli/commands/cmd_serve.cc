@@ -77,7 +77,7 @@ class Maker {
     if (!plan) return plan.error();
     const auto make = [&](const std::string& folder) {
       return make_artifact(plan->plan, run.file, run.report, judging_.grounding,
-                           replay_command(folder) + "\n");
+                           again(folder) + "\n");
     };
     const auto add = [&](const std::string& folder) -> std::vector<std::string> {
       const RunFacts facts =
@@ -90,10 +90,14 @@ class Maker {
         save_run(arguments_.out, artifact_name(arguments_.backend, request.seed), make, add);
     if (!saved) return saved.error();
     for (const std::string& problem : saved->problems) complain(problem);
-    return saved->folder;
+    return again(saved->folder);
   }
 
  private:
+  [[nodiscard]] std::string again(const std::string& folder) const {
+    return again_command({.grounding = judging_.grounding}, folder);
+  }
+
   static RunnerOptions options(const Judging& judging) {
     RunnerOptions options;
     options.settings = judging.settings;

@@ -185,7 +185,7 @@ ExitCode serve_documents(LiveOptions options, std::uint32_t clients, std::uint32
           save_document_run(out, run, "causalcheck serve " + shell_word(plan->engine));
       if (!saved) return saved.error();
       for (const std::string& problem : saved->problems) complain(problem);
-      return saved->folder;
+      return replay_command(saved->folder);
     }
     return Refusal::because("too many runs were made since this one: run it again");
   };

@@ -20,12 +20,12 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-/// Something that happened at a position. At one position calls come before returns, and what the
-/// backend says of its queues after both.
+/// Something that happened at a position. At one position they come in the order of their kinds.
 struct Mark {
   enum class Kind : std::uint8_t {
     kFaultBegins,
     kCall,
+    kHoldBeforeReturn,
     kReturn,
     kView,
     kLeaves,
@@ -56,6 +56,7 @@ class Teller {
     const Json block =
         parse_ordered_json(data_block({{"live", &run_.file, &run_.report}}, grounding_));
     ended["violations"] = block["runs"][0]["violations"];
+    ended["files"] = block["runs"][0].value("files", Json::object());
     ended["conflicted"] = Json::array();
     for (const Json& message : block["runs"][0]["conflicted"]) {
       ended["conflicted"].push_back(history_.messages[message.get<std::size_t>()]);
@@ -66,17 +67,54 @@ class Teller {
  private:
   void open(const std::string& title) {
     const Declaration& d = history_.declared;
-    run_.records.push_back(dump_json(Json{{"type", "run"},
-                                          {"title", title},
-                                          {"clients", history_.clients},
-                                          {"topics", history_.topics},
-                                          {"nodes", history_.nodes},
-                                          {"declared",
-                                           {{"slots", to_string(d.slots)},
-                                            {"reads", to_string(d.reads)},
-                                            {"level", to_string(d.level)},
-                                            {"scope", to_string(d.scope)},
-                                            {"retries", to_string(d.retries)}}}}));
+    run_.records.push_back(
+        dump_json(Json{{"type", "run"},
+                       {"title", title},
+                       {"grounding", grounding_ == Grounding::kInstrumentation ? "instrumentation"
+                                                                               : "happened-before"},
+                       {"clients", history_.clients},
+                       {"topics", history_.topics},
+                       {"nodes", history_.nodes},
+                       {"declared",
+                        {{"slots", to_string(d.slots)},
+                         {"reads", to_string(d.reads)},
+                         {"level", to_string(d.level)},
+                         {"scope", to_string(d.scope)},
+                         {"retries", to_string(d.retries)}}}}));
+  }
+
+  /// The reads of one client that returned together at `position`, the last one first. A call that
+  /// brings several messages records all but the first one at its return.
+  [[nodiscard]] std::vector<const Operation*> reads_up_to(Position position) const {
+    std::vector<const Operation*> reads;
+    while (true) {
+      while (std::ranges::contains(history_.views, position, &InstalledView::at)) --position;
+      const auto read = std::ranges::find(history_.operations, position, &Operation::end);
+      if (read == history_.operations.end() || read->is_write() || read->is_drain() ||
+          (!reads.empty() && read->client != reads.front()->client)) {
+        return reads;
+      }
+      reads.push_back(&*read);
+      if (read->start + 1 != read->end) return reads;
+      position = read->start - 1;
+    }
+  }
+
+  /// A history has the line of a queue after all reads of the call in which the queue changed. But
+  /// a message was held before these reads, and released before its own and that of its cause.
+  [[nodiscard]] Mark hold_mark(const Json& line, Position start) const {
+    Mark mark{start, false, Mark::Kind::kHold, holds_.size()};
+    for (const Operation* read : reads_up_to(start)) {
+      const auto is_named_by = [&](const char* key) {
+        return read->message != kNothing && line.contains(key) &&
+               line[key] == history_.messages[read->message];
+      };
+      if (line.contains("held") || is_named_by("released") || is_named_by("by")) {
+        mark.at = read->end;
+        mark.kind = Mark::Kind::kHoldBeforeReturn;
+      }
+    }
+    return mark;
   }
 
   /// Lines of the kinds held and released, each with its position.
@@ -86,7 +124,7 @@ class Teller {
       if (!line.is_object() || !(line.contains("held") || line.contains("released"))) continue;
       const auto start = line.find("start");
       if (start == line.end() || !start->is_number_unsigned()) continue;
-      marks.push_back({start->get<Position>(), false, Mark::Kind::kHold, holds_.size()});
+      marks.push_back(hold_mark(line, start->get<Position>()));
       holds_.push_back(std::move(line));
     }
   }
@@ -127,6 +165,7 @@ class Teller {
         checker_.completed(static_cast<OperationIndex>(mark.index));
         push(returned(mark.index));
         return;
+      case Mark::Kind::kHoldBeforeReturn:
       case Mark::Kind::kHold:
         push(hold(holds_[mark.index], mark.at));
         return;

@@ -19,7 +19,7 @@ namespace causalcheck {
 ///     message_held       a message that was received and has to wait: blocked_by says for what
 ///     message_delivered  it goes, by the delivery of another; or is given up
 ///     fault_begins, fault_ends, left
-///     ended              the verdict, and the violations as the data block has them
+///     ended              the verdict, and the violations and files as the data block has them
 ///
 /// Every record but the first carries "so_far", what the checker knew by then.
 struct LiveRun {

@@ -18,7 +18,6 @@
 #include <string_view>
 #include <utility>
 
-#include "harness/formats/history/shiviz/shiviz.h"
 #include "harness/formats/json/json_codec.h"
 #include "harness/formats/json/json_datum.h"
 #include "harness/report/html_report.h"
@@ -55,8 +54,7 @@ std::string live_page(const LiveOptions& options) {
   const json data{{"title", options.title},
                   {"scenarios", options.scenarios},
                   {"faults", options.faults},
-                  {"seed", options.first_seed},
-                  {"shiviz", shiviz_head()}};
+                  {"seed", std::to_string(options.first_seed)}};
   return page_head(options.title + " live", "; connect-src 'self'") +
          "<main id=\"report\">\n<section id=\"live\"></section>\n"
          "<section id=\"run\" aria-label=\"The run\"></section>\n"
@@ -117,11 +115,7 @@ class LiveSession : public std::enable_shared_from_this<LiveSession> {
     socket_.set_option(websocket::stream_base::timeout::suggested(beast::role_type::server));
     socket_.read_message_max(kMessageBytesMax);
     socket_.async_accept(request, [self = shared_from_this()](error_code error) {
-      if (error) return;
-      const LiveOptions& options = self->shared_.options;
-      self->open(LiveRequest{
-          options.first_seed, options.scenarios.empty() ? "" : options.scenarios.front(), {}});
-      self->read();
+      if (!error) self->read();
     });
   }
 
@@ -179,11 +173,13 @@ class LiveSession : public std::enable_shared_from_this<LiveSession> {
     LiveRequest request;
     const auto seed = command.find("seed");
     if (seed != command.end()) {
-      if (!seed->is_number_unsigned()) {
-        complain("a seed is a whole number, 0 or more");
+      // A page sends its digits, since JavaScript rounds numbers above 2^53.
+      const json number = seed->is_string() ? parse_json(seed->get<std::string>()) : *seed;
+      if (!number.is_number_unsigned()) {
+        complain("a seed is a whole number from 0 to 2^64-1");
         return;
       }
-      request.seed = seed->get<std::uint64_t>();
+      request.seed = number.get<std::uint64_t>();
     }
     const auto scenario = command.find("scenario");
     if (scenario != command.end() && scenario->is_string()) {
@@ -223,16 +219,16 @@ class LiveSession : public std::enable_shared_from_this<LiveSession> {
   }
 
   void save() {
-    if (next_ < run_.records.size()) {
+    if (run_.records.empty() || next_ < run_.records.size()) {
       complain("watch the run to its end before it is saved");
       return;
     }
-    const Attempt<std::string> folder = shared_.options.save(request_, run_);
-    if (!folder) {
-      complain(folder.error().text);
+    const Attempt<std::string> again = shared_.options.save(request_, run_);
+    if (!again) {
+      complain(again.error().text);
       return;
     }
-    send(json{{"type", "saved"}, {"folder", *folder}});
+    send(json{{"type", "saved"}, {"again", *again}});
   }
 
   void schedule() {

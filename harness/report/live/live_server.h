@@ -27,7 +27,7 @@ struct LiveOptions {
   std::uint64_t first_seed = 1;
   /// Makes a run. Called on the server's one thread; nothing else is served meanwhile.
   std::function<Attempt<LiveRun>(const LiveRequest&)> make{};
-  /// Keeps a run that was watched to its end as an artifact; gives the folder.
+  /// Keeps a run that was watched to its end as an artifact; gives the command that replays it.
   std::function<Attempt<std::string>(const LiveRequest&, const LiveRun&)> save{};
   /// Called once it listens, with the address of the page.
   std::function<void(const std::string&)> ready{};
@@ -35,8 +35,8 @@ struct LiveOptions {
 
 /// Serves one page over HTTP, and runs over the page's WebSocket, until SIGINT or SIGTERM.
 ///
-/// Each connection has a run of its own, whose records it is sent one by one, at its own pace, and
-/// commands: pause, step, speed, seed, scenario, faults, save. Requests are answered only when
+/// Each connection opens a run of its own, whose records it is sent one by one, at its own pace,
+/// and commands: pause, step, speed, seed, scenario, faults, save. Requests are answered only when
 /// their Host is the address served, and a WebSocket is opened only for a page of ours, by its
 /// Origin: a page of another site that a visitor has open can neither read nor steer it. What comes
 /// in is limited in size, number and time.

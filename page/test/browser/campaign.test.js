@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { Browser } from './driver.js';
+import { Browser, contrast } from './driver.js';
 import { causalcheck, folder, shots } from './reports.js';
 
 // Of every text in a plot: what it says, its box within the plot's, and its colour on the page's.
@@ -24,17 +24,6 @@ const TEXTS = `
 const within = (box, other) => box.left >= other.left - 1 && box.right <= other.right + 1
   && box.top >= other.top - 1 && box.bottom <= other.bottom + 1;
 const apart = (a, b) => a.right <= b.left || b.right <= a.left || a.bottom <= b.top || b.bottom <= a.top;
-
-/** WCAG's contrast of two colours. */
-function contrast(a, b) {
-  const luminance = (colour) => {
-    const [red, green, blue] = colour.map((c) => c / 255)
-      .map((c) => (c <= 0.04045 ? c / 12.92 : ((c + 0.055) / 1.055) ** 2.4));
-    return 0.2126 * red + 0.7152 * green + 0.0722 * blue;
-  };
-  const [light, dark] = [luminance(a), luminance(b)].sort((x, y) => y - x);
-  return (light + 0.05) / (dark + 0.05);
-}
 
 test('a campaign says how each guarantee broke, of the run that its report shows', async () => {
   causalcheck('fuzz', 'planted:reply-before-cause', '--seed', '1', '--strategy', 'plain', '--runs', '40', '--keep-going', '--html', 'broken', '--out', 'broken-out');

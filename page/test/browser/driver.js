@@ -1,7 +1,7 @@
 // A headless Chromium, driven over the WebDriver protocol of its own chromedriver: plain HTTP, no
 // packages.
 import { spawn } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -16,6 +16,27 @@ const ARGUMENTS = [
   // Chromium's own pages, and a new process for each navigation, would take longer than the tests.
   '--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,BackForwardCache,RenderDocument,SpareRendererForSitePerProcess',
 ];
+
+/** Waits until `look` returns something true, and returns it. */
+async function eventually(look, what) {
+  for (let i = 0; i < 6000; ++i) { // a minute, and more
+    const value = await look();
+    if (value) return value;
+    await new Promise((resolve) => { setTimeout(resolve, 10); });
+  }
+  throw new Error(`never: ${what}`);
+}
+
+/** WCAG's contrast of two colours, each as red, green and blue. */
+export function contrast(a, b) {
+  const luminance = (colour) => {
+    const [red, green, blue] = colour.map((c) => c / 255)
+      .map((c) => (c <= 0.04045 ? c / 12.92 : ((c + 0.055) / 1.055) ** 2.4));
+    return 0.2126 * red + 0.7152 * green + 0.0722 * blue;
+  };
+  const [light, dark] = [luminance(a), luminance(b)].sort((x, y) => y - x);
+  return (light + 0.05) / (dark + 0.05);
+}
 
 export class Browser {
   /** `options`: scripts (false: off), dark, width, height. */
@@ -80,18 +101,27 @@ export class Browser {
   }
 
   /** Waits until `script` returns something true, and returns it. */
-  async until(script, ...args) {
-    for (let i = 0; i < 2000; ++i) { // a minute, and more
-      const value = await this.run(script, ...args);
-      if (value) return value;
-      await new Promise((resolve) => { setTimeout(resolve, 30); });
-    }
-    throw new Error(`never: ${script}`);
-  }
+  until(script, ...args) { return eventually(() => this.run(script, ...args), script); }
 
   async click(selector) {
     const element = await this.call('POST', '/element', { using: 'css selector', value: selector });
     await this.call('POST', `/element/${Object.values(element)[0]}/click`, {});
+  }
+
+  /** Presses or releases the first button of the mouse, at a place in the window. */
+  async mouse(type, { x, y }) {
+    await this.command('Input.dispatchMouseEvent', { type, x, y, button: 'left', clickCount: 1 });
+  }
+
+  /** Chooses an entry of the menu "save", and returns the path of the file `name` that the browser then writes. */
+  async save(kind, name) {
+    const folder = mkdtempSync(join(this.profile, 'saved-'));
+    await this.command('Browser.setDownloadBehavior', { behavior: 'allow', downloadPath: folder });
+    await this.run(`const menu = document.querySelector('select[aria-label=Save]');
+      menu.value = arguments[0];
+      menu.dispatchEvent(new Event('change'))`, kind);
+    await eventually(() => existsSync(join(folder, name)), `${name} is saved`);
+    return join(folder, name);
   }
 
   async screenshot(file) {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { Browser, KEY } from './driver.js';
+import { Browser, KEY, contrast } from './driver.js';
 import { causalcheck, dinner, fixtures, folder, historyOf, reportOf, shots } from './reports.js';
 
 const TEXT = 'return document.querySelector(arguments[0])?.textContent ?? null';
@@ -122,7 +122,7 @@ describe('the dinner', () => {
   });
 
   test('says what a causal receiver would have waited for', async () => {
-    assert.match(await browser.run(TEXT, '.lens'), /C2 would wait at A for B1: needs B 1, has 0; released by A2 \(1 event later\)/);
+    assert.match(await browser.run(TEXT, '.lens'), /C2 would wait at A for B1: needs 1 message of B, has 0; released by A2 \(1 event later\)/);
     assert.ok(await browser.run('return document.querySelector(".l-hold") !== null'));
   });
 
@@ -141,7 +141,7 @@ describe('the dinner', () => {
 
   test('filters in words; the link keeps them over a reload from disk', async () => {
     await browser.type('/', 'C', '2', KEY.enter);
-    assert.match(await browser.run(TEXT, '#words'), /^Showing 3 operations with "C2"; 4 hidden\./);
+    assert.match(await browser.run(TEXT, '#words'), /^Showing 4 operations with "C2"; 3 hidden\./);
     await browser.run('window.causalcheck.change({ kind: "publish" })');
     assert.match(await browser.run(TEXT, '#words'), /^Showing 1 operation only publishes, with "C2"; 6 hidden\./);
     await browser.type(KEY.enter);
@@ -190,18 +190,25 @@ describe('the dinner', () => {
     if (await browser.run('return document.querySelector("dialog[open]") !== null')) await browser.type(KEY.escape);
   });
 
-  test('hands on the rows as a history that is judged the same, and the run as a log', async () => {
-    const [, , lines] = await browser.run('return window.causalcheck.exportOf("history")');
-    const file = historyOf('again', []);
-    writeFileSync(file, lines);
-    assert.match(causalcheck('check', file, '--reads', 'feed', '--json'), /"verdict": "breaks"/);
-    const [, , log] = await browser.run('return window.causalcheck.exportOf("shiviz")');
-    writeFileSync(join(folder, 'again.log'), log);
-    assert.match(causalcheck('clocks', join(folder, 'again.log')), /5 events/);
-    const [, , svg] = await browser.run('return window.causalcheck.exportOf("svg")');
-    assert.match(svg, /^<svg [^>]*xmlns="http:\/\/www\.w3\.org\/2000\/svg"/);
-    for (const text of ['>A<', '>log<', '>8<', '>10<', 'A observes B1  ✗ FALSE 3 P3 C2 &lt; B1']) assert.ok(svg.includes(text), text);
-    assert.match(svg, /<text [^>]*paint-order="stroke"/); // or the rim of a letter covers it
+  test('the filter finds what the rows say', async () => {
+    for (const [text, count] of [['false', 1], ['p2 b1 <', 2], ['would wait', 1]]) {
+      await browser.run('window.causalcheck.change({ text: arguments[0] })', text);
+      assert.match(await browser.run(TEXT, '#words'), new RegExp(`^Showing ${count} operation`), text);
+      assert.ok(await browser.run('return [...document.querySelectorAll(".row")].every((row) => row.textContent.toLowerCase().includes(arguments[0]))', text));
+    }
+    await browser.run('window.causalcheck.clearFilter()');
+  });
+
+  test('"Skip to the run" keeps the selection and the filter', async () => {
+    await browser.type('c', KEY.enter);
+    await browser.run('window.causalcheck.change({ kind: "observe" })');
+    const link = await browser.run('return location.hash');
+    await browser.run('document.querySelector(".skip").focus()');
+    await browser.type(KEY.enter);
+    await browser.until('return location.hash !== "#run" && document.activeElement.id === "timeline"');
+    assert.equal(await browser.run('return location.hash'), link);
+    await browser.run('window.causalcheck.clearFilter()');
+    await browser.type(KEY.escape);
   });
 
   test('what is said is seen, until the focus moves', async () => {
@@ -369,6 +376,39 @@ describe('a long run of many clients with ordinary names', () => {
   });
 });
 
+describe('a long run with many waits', () => {
+  let browser;
+  before(async () => {
+    const lines = [{ format: 'causalcheck-history', version: 1, backend: { slots: 'none', reads: 'feed', level: 'causal' } }];
+    const add = (client, op, msg) => lines.push({ client, op, topic: 'chat', msg, outcome: 'ok', start: 2 * lines.length, end: 2 * lines.length + 1 });
+    for (let i = 0; i < 60; ++i) {
+      for (const [client, op, msg] of [['B', 'write', 'p'], ['B', 'write', 'q'], ['A', 'read', 'q'], ['A', 'read', 'p']]) add(client, op, `${msg}${i}`);
+    }
+    browser = await Browser.start();
+    await open(browser, reportOf(historyOf('waits', lines), 'waits').url);
+  });
+  after(() => browser?.stop());
+
+  test('dimmed rows and symbols can be read', async () => {
+    const inks = await browser.run(`const numbers = (colour) => colour.match(/[\\d.]+/g).slice(0, 3).map((n) => n * (colour.startsWith('color(') ? 255 : 1));
+      const page = numbers(getComputedStyle(document.body).backgroundColor);
+      return [...document.querySelectorAll('.row.dim .note, .row.dim .num, text.l-dim')].map((part) => {
+        const { color, fill, opacity } = getComputedStyle(part);
+        return [numbers(part.tagName === 'text' ? fill : color).map((ink, k) => ink * opacity + page[k] * (1 - opacity)), page];
+      })`);
+    assert.ok(inks.length > 10);
+    for (const [ink, page] of inks) assert.ok(contrast(ink, page) >= 4.5, `${ink} on ${page}`);
+  });
+
+  test('a button of the lens brings its row into the window', async () => {
+    await browser.click('.lens summary');
+    await browser.click('.lens tbody tr:last-child button');
+    assert.match(await browser.run(HEAD), /observes q59/);
+    assert.ok(await browser.run(`const row = document.querySelector('.row.active').getBoundingClientRect();
+      return row.top >= 0 && row.bottom <= window.innerHeight`));
+  });
+});
+
 describe('a run that holds', () => {
   let browser;
   before(async () => {
@@ -485,7 +525,7 @@ describe('an artifact of fuzz', () => {
   after(() => browser?.stop());
 
   test('opens with the shrunk run and can switch to the recorded one', async () => {
-    assert.match(await browser.run(TEXT, '.facts'), /\(shrunk from \d+\)/);
+    assert.match(await browser.run(TEXT, 'header'), /The second \(as recorded, \d+ events\)/);
     const shrunk = await browser.run('return window.causalcheck.model.line.count');
     await browser.screenshot(join(shots, 'artifact-dark.png'));
     await browser.run('window.causalcheck.openRun(1)');

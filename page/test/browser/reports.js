@@ -2,7 +2,7 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
 const program = process.env.PAGE_PROGRAM ?? fileURLToPath(new URL('../../../build/release/causalcheck', import.meta.url));
@@ -18,6 +18,11 @@ export function causalcheck(...args) {
   if (ran.status === null || ran.status > 2) throw new Error(`causalcheck ${args.join(' ')}: ${ran.stderr}`);
   return ran.stdout;
 }
+
+/** Pastes a command into a shell. */
+export const paste = (command) => spawnSync('bash', ['-c', command], {
+  encoding: 'utf8', cwd: folder, env: { ...process.env, PATH: `${dirname(program)}:${process.env.PATH}` },
+});
 
 /** Starts the program and waits for its address. */
 export async function serve(...args) {

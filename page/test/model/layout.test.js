@@ -37,7 +37,7 @@ const dinner = () => modelOf(blockOf([
 test('a wait is told with its release', () => {
   const model = dinner();
   assert.equal(model.waits.length, 1);
-  assert.equal(waitWords(model, model.waits[0]), 'C2 would wait at A for B1: needs B 1, has 0; released by A2 (1 event later)');
+  assert.equal(waitWords(model, model.waits[0]), 'C2 would wait at A for B1: needs 1 message of B, has 0; released by A2 (1 event later)');
 });
 
 test('a wait without an end says so; an overwritten message was never needed', () => {
@@ -88,7 +88,7 @@ test('filters say in words what is hidden', () => {
   assert.equal(words({}), 'Showing 5 operations.');
   assert.equal(words({ client: '0', kind: 'observe' }), 'Showing 2 operations by A, only observations; 3 hidden.');
   assert.equal(words({ principle: '3' }), 'Showing 1 operation that add a P3 clause; 4 hidden.');
-  assert.equal(words({ text: ' b1 ' }), 'Showing 3 operations with "b1"; 2 hidden.');
+  assert.equal(words({ text: ' b1 ' }), 'Showing 4 operations with "b1"; 1 hidden.');
   const event = 2;
   const selection = { operation: 2, event, cone: coneOf(model.line, model.clocks, event) };
   assert.equal(words({ where: 'past' }, selection), 'Showing 3 operations in the past of C2; 2 hidden.');

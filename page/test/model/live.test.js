@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LiveBlock, recordWords } from '../../model/live_block.js';
 import { modelOf } from '../../model/model.js';
+import { heldWords } from '../../model/queues.js';
 import { eventSymbol } from '../../model/words.js';
 import { clockOf } from '../../model/clocks.js';
 import { fixtures, random } from './facts.js';
@@ -59,7 +60,30 @@ test('a queue holds until the delivery', () => {
   const held = { type: 'message_held', message: 'C2', at: 'A', from: 'C', position: 7, blocked_by: { process: 'B', needed: 1, present: 0 } };
   live.take(held);
   assert.deepEqual(live.queues.get('A').map(({ message, blockedBy }) => [message, blockedBy]), [['C2', held.blocked_by]]);
-  assert.equal(recordWords(held), 'message_held: C2 at A, blocked by B: needed 1, present 0');
+  assert.equal(recordWords(held), 'message_held: C2 at A, blocked by B');
   live.take({ type: 'message_delivered', message: 'C2', at: 'A', by: 'B1', position: 9 });
   assert.deepEqual(live.queues.get('A'), []);
+});
+
+test('a held message waits for what its holder lacks now, counted in events', () => {
+  const live = new LiveBlock();
+  live.take({ type: 'run', title: '', clients: ['A', 'B', 'C'], topics: ['t'], nodes: [], declared: { slots: 'none', reads: 'feed' } });
+  let index = 0;
+  const act = (client, op, message) => {
+    const start = 2 * ++index;
+    live.take({ type: 'called', index, client, op, topic: 0, start, message });
+    live.take({ type: 'returned', index, outcome: 'ok', end: start + 1, message });
+  };
+  const words = (process = 'B') => heldWords(modelOf(live.snapshot(), ''), 'A', { message: 'C3', blockedBy: { process, needed: 1 } });
+  for (const step of [[2, 'write', 'C1'], [1, 'read', 'C1'], [1, 'write', 'B2'], [2, 'read', 'B2'], [2, 'write', 'C3']]) act(...step);
+  assert.equal(words(), 'C3 waits for B: needs 2, has 0');
+  assert.equal(words('C'), 'C3 waits for C: needs 1, has 0');
+  act(0, 'read', 'C1');
+  assert.equal(words('C'), 'C3 waits for B: needs 2, has 0');
+  act(0, 'read', 'B2');
+  assert.equal(words(), 'C3 came before a message of B');
+  assert.equal(words('sequencer'), 'C3 came before number 1 of sequencer');
+  live.take({ type: 'message_held', message: 'C3', at: 'A', from: 'C', position: 20 });
+  live.take({ type: 'left', client: 0, at: 21 });
+  assert.equal(live.queues.size, 0);
 });
