@@ -104,6 +104,7 @@ causalcheck_add_program(
     commands/fuzz/fuzz_outcome.cc commands/fuzz/fuzz_outcome.h
     commands/fuzz/fuzz_search.cc commands/fuzz/fuzz_search.h
     commands/fuzz/logbook.cc commands/fuzz/logbook.h
+    commands/fuzz/old_reports.cc commands/fuzz/old_reports.h
     commands/proxy/proxy_faults.cc commands/proxy/proxy_faults.h
     commands/replay/first_folder.cc commands/replay/first_folder.h
     documents/commands.cc documents/commands.h

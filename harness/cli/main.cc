@@ -10,6 +10,7 @@
 
 #include "harness/campaign/artifacts.h"
 #include "harness/cli/commands/commands.h"
+#include "harness/cli/commands/fuzz/old_reports.h"
 #include "harness/cli/help.h"
 #include "harness/cli/output.h"
 #include "harness/support/secrets.h"
@@ -92,6 +93,15 @@ void hide_secrets_of_backends(CLI::App& program) {
 
 int end_with(ExitCode code) { return static_cast<int>(finish_output(code)); }
 
+void parse_command_line(CLI::App& program, int argc, const char* const* argv) {
+  try {
+    program.parse(argc, argv);
+  } catch (const CLI::ParseError& error) {
+    if (error.get_exit_code() != 0) remove_old_reports(*program.get_subcommand("fuzz"));
+    throw;
+  }
+}
+
 int run(int argc, const char* const* argv) {
   CLI::App program{
       "CausalCheck is a randomized consistency tester for storage backends. It "
@@ -140,7 +150,7 @@ int run(int argc, const char* const* argv) {
     return end_with(refuse(*problem));
   }
   try {
-    program.parse(argc, argv);
+    parse_command_line(program, argc, argv);
   } catch (const CLI::Success& help) {  // --help and --version
     program.exit(help);
     return end_with(ExitCode::kHolds);

@@ -19,6 +19,7 @@
 #include "harness/cli/commands/fuzz/fuzz_faults.h"
 #include "harness/cli/commands/fuzz/fuzz_outcome.h"
 #include "harness/cli/commands/fuzz/logbook.h"
+#include "harness/cli/commands/fuzz/old_reports.h"
 #include "harness/cli/documents/commands.h"
 #include "harness/cli/documents/engine_of.h"
 #include "harness/cli/documents/sync_subject.h"
@@ -56,8 +57,8 @@ ExitCode refuse_backend(const FuzzArguments& a, const CampaignOptions& options,
     none.command = command_of(a, options);
     none.campaign.failure = RunFailure{RunFailure::Kind::kBackend, error.text};
     none.campaign.failed_seed = options.first_seed;
-    const Attempt<void> told = tell_ci(a, options, none);
-    if (!told) complain("--junit: " + told.error().text);
+    write_reports(a, options, none);
+    for (const Unwritten& one : none.unwritten) complain(one.why);
     if (a.json) print(failure_to_json(a.backend, error.text));
   }
   return refuse(error.text, code);
@@ -516,6 +517,7 @@ void add_fuzz(CLI::App& program, Action& action) {
       "directory for `causalcheck replay`. Exit code: 0 holds, 1 breaks, 2 unknown; 130 after "
       "Ctrl-C and 143 after SIGTERM, unless a violation was already found.");
   command->callback([&action, a, command] {
+    remove_old_reports(*a);
     if (command->count("--simulate") > 0) {
       action = [a] { return run_in_virtual_time(*a); };
       return;

@@ -10,6 +10,7 @@
 #include "harness/campaign/shards/merge.h"
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/commands/fuzz/fuzz_outcome.h"
+#include "harness/cli/commands/fuzz/old_reports.h"
 #include "harness/cli/output.h"
 #include "harness/cli/print/corpus_text.h"
 #include "harness/cli/print/json/campaign_json.h"
@@ -86,16 +87,18 @@ ExitCode run_merge(const std::vector<std::string>& folders, FuzzArguments a) {
   if (const Attempt<void> can = expect_writable("--junit", a.junit); !can) {
     return refuse(can.error().text);
   }
+  const bool needs_out = a.html.empty() || a.junit.empty();
+  if (a.html.empty()) a.html = a.out;
+  if (a.junit.empty()) a.junit = (std::filesystem::path(a.out) / "junit.xml").string();
+  remove_old_reports(a);
   const ShardFolders left = read_shard_folders(folders);
   const Attempt<MergedCampaign> merged = merge_shards(left);
   if (!merged) return refuse(merged.error().text);
-  if (a.html.empty() || a.junit.empty()) {
+  if (needs_out) {
     if (const Attempt<void> made = make_folders(a.out); !made) {
       return refuse("--out: " + made.error().text);
     }
   }
-  if (a.html.empty()) a.html = a.out;
-  if (a.junit.empty()) a.junit = (std::filesystem::path(a.out) / "junit.xml").string();
   if (a.corpus.empty()) a.corpus = (std::filesystem::path(a.out) / "corpus").string();
 
   FuzzOutcome outcome{.command = merged->command,

@@ -41,6 +41,21 @@ std::string short_time(std::chrono::nanoseconds time) {
              : duration_text(time);
 }
 
+/// Whether the report of `found` opens with a run that breaks `id`.
+bool opens_with_broken(const FoundViolation& found, Guarantee id) {
+  if (found.shrunk_comes_first())
+    return std::ranges::contains(found.shrunk_broken, id, &BrokenGuarantee::guarantee);
+  return id == found.guarantee ||
+         (found.report != nullptr && (*found.report)[id].answer == Answer::kBreaks);
+}
+
+/// A shrunk script may show the same symptom under another guarantee than the recorded one.
+Guarantee guarantee_of_report(const FoundViolation& found) {
+  return found.shrunk_broken.empty() || opens_with_broken(found, found.guarantee)
+             ? found.guarantee
+             : found.shrunk_broken.front().guarantee;
+}
+
 class Page {
  public:
   Page(const CampaignOptions& options, const CampaignResult& result, Stage stage,
@@ -78,19 +93,19 @@ class Page {
     const bool open = running_ && result_.verdict.verdict != Verdict::kBreaks;
     out_ += open ? "<header class=\"verdict unknown\">\n<h1>Running</h1>\n"
                  : verdict_heading(result_.verdict.verdict);
-    if (running_) {
-      add(out_, "<p>Still running at {}. This page refreshes itself.</p>\n",
-          run_facts({}, {}).when);
-    }
+    const std::string now = run_facts({}, {}).when;
+    if (running_) add(out_, "<p>Still running at {}. This page refreshes itself.</p>\n", now);
     for (const std::string& problem : result_.problems) add(out_, "<p>{}</p>\n", markup(problem));
     if (!result_.verdict.why.empty()) add(out_, "<p>{}</p>\n", markup(result_.verdict.why));
     if (result_.failure) {
       add(out_, "<p>The campaign ended at seed {}: {}</p>\n", result_.failed_seed,
           markup(result_.failure->text));
     }
-    add(out_, "<p class=\"facts\">{} \u00b7 {} runs \u00b7 {} events \u00b7 {}{}</p>\n</header>\n",
+    add(out_,
+        "<p class=\"facts\">{} \u00b7 {} runs \u00b7 {} events \u00b7 {}{} \u00b7 written "
+        "{}</p>\n</header>\n",
         markup(options_.plan.backend), grouped(summary_.runs), grouped(summary_.events),
-        duration_text(result_.elapsed), result_.interrupted ? " \u00b7 interrupted" : "");
+        duration_text(result_.elapsed), result_.interrupted ? " \u00b7 interrupted" : "", now);
   }
 
   void violations() {
@@ -112,8 +127,9 @@ class Page {
           "<tr class=\"broken\"><th scope=\"row\">{}</th><td "
           "class=\"said\">{}</td><td>{}</td><td>{}</td>"
           "<td>{}</td><td><code>{}</code></td></tr>\n",
-          to_string(found.guarantee), markup(shortened(sentence_of(found), kSentenceMax)),
-          grouped(found.runs), with_report(found.seed), events_of(found),
+          to_string(guarantee_of_report(found)),
+          markup(shortened(sentence_of(found), kSentenceMax)), grouped(found.runs),
+          std::to_string(found.seed) + link_to(found, "report"), events_of(found),
           markup(found.fingerprint));
     }
     out_ += "</tbody>\n</table></div>\n";
@@ -122,11 +138,12 @@ class Page {
     for (const Guarantee id : all_guarantees()) {
       if (result_.examples[static_cast<std::size_t>(id)].seeds.empty()) continue;
       const BrokenGuarantee broken = broken_text(options_, result_, id);
+      // Each refresh would close a proof that is being read.
       add(out_,
-          "<details id=\"{0}\"><summary><strong>{0}</strong>: {1}</summary>\n"
+          "<details id=\"{0}\"{3}><summary><strong>{0}</strong>: {1}</summary>\n"
           "<pre>{2}</pre>\n</details>\n",
           to_string(id), markup(shortened(broken.sentence, kSentenceMax)),
-          markup(broken.explanation));
+          markup(broken.explanation), running_ ? " open" : "");
     }
   }
 
@@ -135,13 +152,21 @@ class Page {
     return found.shrunk_comes_first() ? found.shrunk_sentence : found.sentence;
   }
 
-  /// A seed, with a link to the report of its run where there is one.
-  [[nodiscard]] std::string with_report(std::uint64_t seed) const {
-    const auto found = std::find_if(result_.found.begin(), result_.found.end(), [&](const auto& f) {
-      return f.seed == seed && !f.folder.empty();
-    });
-    if (found == result_.found.end()) return fmt::format("{}", seed);
-    return fmt::format("{} <a href=\"{}\">report</a>", seed, address_of(report_copy(*found)));
+  /// After a space; empty if `found` has no report.
+  static std::string link_to(const FoundViolation& found, std::string_view words) {
+    if (found.folder.empty()) return {};
+    return fmt::format(" <a href=\"{}\">{}</a>", address_of(report_copy(found)), words);
+  }
+
+  /// A seed that broke `id`, with a link to a report that shows it broken, where there is one.
+  [[nodiscard]] std::string with_report(std::uint64_t seed, Guarantee id) const {
+    std::string link;
+    for (const FoundViolation& found : result_.found) {
+      if (!opens_with_broken(found, id)) continue;
+      if (found.seed == seed) return std::to_string(seed) + link_to(found, "report");
+      if (link.empty()) link = link_to(found, fmt::format("(report of seed {})", found.seed));
+    }
+    return std::to_string(seed) + link;
   }
 
   static std::string events_of(const FoundViolation& found) {
@@ -183,7 +208,7 @@ class Page {
           tally.answer() == Answer::kBreaks ? "broken" : "", to_string(id), tally.word(),
           grouped(tally.runs_judged), grouped(tally.runs_could_fail),
           grouped(tally.is_known() ? tally.runs_known : tally.runs_broken), grouped(tally.judged),
-          seeds.empty() ? std::string() : with_report(seeds.front()));
+          seeds.empty() ? std::string() : with_report(seeds.front(), id));
     }
     out_ += "</tbody>\n</table></div>\n";
   }
@@ -237,7 +262,10 @@ class Page {
           markup(name), grouped(tally.runs_armed), grouped(tally.fired), grouped(tally.hit),
           grouped(tally.runs_hit));
     }
-    if (rows.empty()) return;
+    if (rows.empty()) {
+      if (summary_.runs > 0) out_ += "<h2>Faults</h2>\n<p>No faults were injected.</p>\n";
+      return;
+    }
     add(out_,
         "<h2>Faults</h2>\n<div class=\"wide\"><table>\n<thead><tr><th scope=\"col\">fault</th><th "
         "scope=\"col\">runs "

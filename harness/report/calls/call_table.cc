@@ -1,9 +1,12 @@
 #include "harness/report/calls/call_table.h"
 
 #include <algorithm>
+#include <optional>
 #include <span>
+#include <utility>
 
 #include "checker/explain/model_counterexample.h"
+#include "checker/explain/network_story.h"
 #include "checker/explain/wrong_read.h"
 #include "harness/report/calls/call_picture.h"
 #include "harness/report/markup.h"
@@ -21,6 +24,11 @@ std::span<const ShownCall> last_calls(const std::vector<ShownCall>& calls, std::
 void add_call_row(const ShownCall& call, std::string& out) {
   if (call.kind == ShownCall::Kind::kGap) {
     return add(out, "<tr class=\"gap\"><td colspan=\"4\">{}</td></tr>\n", markup(call.text));
+  }
+  if (call.kind == ShownCall::Kind::kMessage || call.kind == ShownCall::Kind::kNote) {
+    return add(out,
+               "<tr class=\"soft\"><td>{}</td><td></td><td></td><td><code>{}</code></td></tr>\n",
+               call.start, markup(call.text));
   }
   const char* const style = !call.expected.empty() ? "broken" : call.is_involved ? "involved" : "";
   add(out, "<tr class=\"{}\"><td>{}</td><td>{}</td><td>{}</td><td><code>{}</code>{}</td></tr>\n",
@@ -43,6 +51,21 @@ void add_call_table(const std::vector<ShownCall>& calls, std::string& out) {
   out += "</tbody>\n</table>\n</div>\n";
 }
 
+/// `calls` with the messages of a simulated network up to the failure, if there is one.
+std::vector<ShownCall> with_network_messages(std::vector<ShownCall> calls,
+                                             const Violation* violation, const History& history) {
+  if (history.network_events.empty()) return calls;
+  std::optional<model::Failure> failure;
+  if (violation != nullptr && violation->failure) failure = *violation->failure;
+  const Position end = failure ? history.api_calls[failure->call].end : 0;
+  Counterexample shown{.calls = std::move(calls)};
+  add_network_messages(history, end == 0 ? kNever : end, failure, shown);
+  for (std::string& left_out : shown.advice) {
+    shown.calls.push_back({.kind = ShownCall::Kind::kGap, .text = std::move(left_out)});
+  }
+  return std::move(shown.calls);
+}
+
 }  // namespace
 
 std::string call_tables(const std::vector<ReportedRun>& runs) {
@@ -63,7 +86,7 @@ std::string call_tables(const std::vector<ReportedRun>& runs) {
     }
     add(out, "<details{}><summary>{}{}</summary>\n", is_first ? " open" : "", markup(run.name),
         violation == nullptr ? "" : ", up to the failure");
-    add_call_table(calls, out);
+    add_call_table(with_network_messages(calls, violation, history), out);
     out += "</details>\n";
   }
   return out + "</section>\n";

@@ -139,8 +139,6 @@ void print_failed(const FuzzArguments& a, const CampaignOptions& options,
   print("Again: " + outcome.command + '\n');
 }
 
-}  // namespace
-
 Attempt<void> tell_ci(const FuzzArguments& a, const CampaignOptions& options,
                       const FuzzOutcome& outcome) {
   if (in_github_actions()) {
@@ -150,6 +148,8 @@ Attempt<void> tell_ci(const FuzzArguments& a, const CampaignOptions& options,
   return write_output(a.junit, campaign_to_junit(options, outcome.campaign, outcome.command,
                                                  outcome.corpus, outcome.shards));
 }
+
+}  // namespace
 
 std::vector<Unwritten> write_views(const FuzzArguments& a, const CampaignOptions& options,
                                    const FuzzOutcome& outcome, Stage stage) {

@@ -41,16 +41,13 @@ struct FuzzOutcome {
   std::set<std::string> problems_told{};  // on standard error, during the campaign
 };
 
-/// Annotations where GitHub Actions run this, and the JUnit file that was asked for.
-[[nodiscard]] Attempt<void> tell_ci(const FuzzArguments& a, const CampaignOptions& options,
-                                    const FuzzOutcome& outcome);
-
 /// Writes the page and the metrics, where they were asked for, and says what it could not.
 [[nodiscard]] std::vector<Unwritten> write_views(const FuzzArguments& a,
                                                  const CampaignOptions& options,
                                                  const FuzzOutcome& outcome, Stage stage);
 
-/// The last two, at the end. Notes in `outcome` what could not be written.
+/// The same at the end, with the JUnit file and the annotations for GitHub Actions. Notes in
+/// `outcome` what could not be written.
 void write_reports(const FuzzArguments& a, const CampaignOptions& options, FuzzOutcome& outcome);
 
 /// Adds `entries` to the corpus, and notes in `outcome` how that went.
