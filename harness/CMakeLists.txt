@@ -86,6 +86,7 @@ causalcheck_add_library(
     campaign/run_facts.cc campaign/run_facts.h
     campaign/same_backend.cc campaign/same_backend.h
     campaign/saved_run.cc campaign/saved_run.h
+    campaign/seed_command.h
     campaign/subject.h
     campaign/known/known_failures.cc campaign/known/known_failures.h
     campaign/levels/level_ladder.cc campaign/levels/level_ladder.h
@@ -193,8 +194,8 @@ causalcheck_add_library(
     report/data_block.cc report/data_block.h
     report/html_report.cc report/html_report.h
     report/markup.cc report/markup.h
-    ${page_assets} report/page_assets.h
     report/page_files.cc report/page_files.h
+    ${page_assets} report/page_assets.h
     report/timeline_svg.cc report/timeline_svg.h
     report/calls/call_picture.cc report/calls/call_picture.h
     report/calls/canvas.h

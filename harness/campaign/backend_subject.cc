@@ -164,7 +164,7 @@ Attempt<SavedRun> BackendWorker::save(const Report& report, FoundViolation& foun
 Attempt<SavedRun> BackendWorker::save_unknown(const std::string& out, const std::string& why,
                                               const std::string& command) {
   Report report = check(runner().history(), options_.grounding);
-  doubt(why, report);
+  if (!why.empty()) doubt(why, report);
   return write_run(out, runner().explicit_plan(plan_), runner().history_file(plan_), report,
                    command,
                    may_leak() ? runner().simulation()->steps() : std::vector<SimulatedStep>());

@@ -18,6 +18,7 @@
 #include "harness/campaign/intermission.h"
 #include "harness/campaign/planner/run_planner.h"
 #include "harness/campaign/remote_deadline.h"
+#include "harness/campaign/seed_command.h"
 #include "harness/campaign/subject.h"
 #include "harness/report/summary/step_text.h"
 #include "harness/run/inconclusive.h"
@@ -487,12 +488,14 @@ void Campaign::save(Job& job, Worker& worker, std::uint64_t index, const Report&
   found.run =
       guided_ ? job.summary.runs : seeds - std::min(seeds, seeds_left_out_.load()) + targeted_runs_;
   found.after = Clock::now() - began_;
-  found.command = again_command(options_, seed);
+  found.command = seed_command(options_, job.summary, seed);
   Attempt<SavedRun> saved = worker.save(report, found);
   if (!saved) {
     return note_problem(job, fmt::format("seed {} was not saved: {}", seed, saved.error().text));
   }
   found.folder = saved->folder;
+  if (found.command.empty() && !found.folder.empty())
+    found.command = again_command(options_, found.folder);
   if (options_.on_found) options_.on_found(found);
   for (std::string& problem : saved->problems) note_problem(job, std::move(problem));
   const std::lock_guard lock(mutex_);
@@ -503,8 +506,10 @@ void Campaign::keep_unknown(Job& job, Worker& worker, const std::string& why) {
   if (!options_.keeps_unknown_runs || options_.out.empty() || stopped()) return;
   if (unknown_runs_++ >= kUnknownRunsKept) return;
   const std::uint64_t seed = job.seed;
-  Attempt<SavedRun> saved = worker.save_unknown(
-      std::filesystem::path(options_.out) / kUnknownRunsFolder, why, again_command(options_, seed));
+  // A campaign of the last run's seed would be unknown again.
+  const std::string command = why.empty() ? "" : seed_command(options_, job.summary, seed);
+  Attempt<SavedRun> saved =
+      worker.save_unknown(std::filesystem::path(options_.out) / kUnknownRunsFolder, why, command);
   if (!saved) {
     return note_problem(job, fmt::format("seed {} was not saved: {}", seed, saved.error().text));
   }
@@ -519,9 +524,9 @@ void Campaign::keep_last_run(Job& job, Worker& worker) {
   if (guided_) return;  // a search has a verdict of its own
   CampaignSummary summary;
   for (const auto& one : jobs_) summary.merge(one->summary);
-  if (const CampaignVerdict all = judge_campaign(summary); all.verdict == Verdict::kUnknown) {
+  if (judge_campaign(summary).verdict == Verdict::kUnknown) {
     job.seed = *job.last_seed;
-    keep_unknown(job, worker, "the last run of a campaign without a verdict: " + all.why);
+    keep_unknown(job, worker, {});  // it keeps its own verdict, which a replay gives
   }
 }
 

@@ -177,7 +177,9 @@ struct FoundViolation {
   Plan plan{};
   /// And on threads the run of it whose calls, in their order, fail again (Runner::replay).
   std::optional<HistoryFile> plan_run{};
-  std::string command{};             // runs the seed again, with the runs before that it needs
+  /// Runs the seed again, with the runs before that it needs. Where the seed alone makes another
+  /// run, it replays `folder`, and is empty without one.
+  std::string command{};
   std::string folder{};              // its artifact; empty when there is none
   std::uint64_t runs = 0;            // that showed this kind
   std::chrono::nanoseconds after{};  // from the start of the campaign to its first
@@ -312,6 +314,8 @@ inline constexpr std::uint64_t kCompareOneIn = 20;
 /// The command that runs `seed` again, and the one that replays what lies in `folder`.
 [[nodiscard]] std::string again_command(const CampaignOptions& options, std::uint64_t seed);
 [[nodiscard]] std::string again_command(const CampaignOptions& options, const std::string& folder);
+/// The flags, each after a space, that `replay` needs since no saved file holds them.
+[[nodiscard]] std::string replay_flags(const CampaignOptions& options);
 
 /// A command that shows a violation again.
 struct WayBack {

@@ -45,11 +45,14 @@ std::string again_command(const CampaignOptions& options, std::uint64_t seed) {
 
 std::string again_command(const CampaignOptions& options, const std::string& folder) {
   if (options.again.folder) return options.again.folder(folder);
+  return replay_command(folder) + replay_flags(options);
+}
+
+std::string replay_flags(const CampaignOptions& options) {
   RunLimits timeouts{.call_timeout = options.limits.call_timeout,
                      .stall_timeout = options.limits.stall_timeout};
-  // The files of an artifact do not hold the grounding.
   const bool by_calls = options.grounding == Grounding::kInstrumentation;
-  return replay_command(folder) + limit_flags(timeouts) + disposable_flag(options) +
+  return limit_flags(timeouts) + disposable_flag(options) +
          (by_calls ? " --grounding instrumentation" : "");
 }
 

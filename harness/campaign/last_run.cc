@@ -1,7 +1,5 @@
 #include "harness/campaign/last_run.h"
 
-#include <fmt/format.h>
-
 #include "harness/campaign/run_facts.h"
 #include "harness/report/summary/step_text.h"
 #include "harness/report/timeline_svg.h"
@@ -21,8 +19,9 @@ Attempt<SavedRun> save_last_run(
   const FaultTimeline* const faults = run.runner.fault_timeline();
   const std::string timeline = faults == nullptr ? "" : timeline_svg(*faults);
   const auto make = [&](const std::string& folder) {
-    return make_artifact(run.plan, run.file, run.report, run.grounding,
-                         fmt::format("{}\n{}\n", again(folder), command), timeline,
+    std::string commands = again(folder);
+    if (!command.empty() && command != commands) commands += '\n' + command;
+    return make_artifact(run.plan, run.file, run.report, run.grounding, commands + '\n', timeline,
                          store == nullptr ? Datum() : store->power_losses());
   };
   const auto add = [&](const std::string& folder) {
@@ -30,7 +29,8 @@ Attempt<SavedRun> save_last_run(
     const auto note = [&problems](const Attempt<void>& written) {
       if (!written) problems.push_back(written.error().text);
     };
-    note(write_run_facts(folder, run_facts(run.plan.backend, command)));
+    note(write_run_facts(folder,
+                         run_facts(run.plan.backend, command.empty() ? again(folder) : command)));
     note(write_network_log(folder, run.runner.network_log()));
     note(write_steps(folder, run.steps));
     if (faults != nullptr) note(write_file_atomically(folder + kTimelineFile, timeline));

@@ -21,8 +21,8 @@ struct RunToSave {
   std::vector<SimulatedStep> steps{};
 };
 
-/// Saves `run` with all its evidence as `<out>/<name>`. `command` has made it, and `again` gives
-/// the command that replays a folder. Errors: as save_run.
+/// Saves `run` with all its evidence as `<out>/<name>`. `command` makes it again, or is empty.
+/// `again` gives the command that replays a folder. Errors: as save_run.
 [[nodiscard]] Attempt<SavedRun> save_last_run(
     const RunToSave& run, const std::string& out, const std::string& name,
     const std::string& command, const std::function<std::string(const std::string& folder)>& again);

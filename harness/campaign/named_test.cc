@@ -131,9 +131,9 @@ std::string finding_message(const NamedTest& test, const CampaignOptions& campai
             kPageFile + '\n';
   if (!found.test_file.empty())
     text += "Test: " + found.shrunk_folder + '/' + found.test_file + '\n';
-  WayBack way = ways_back(campaign, found).front();
-  if (way.folder.empty()) way = {.command = campaign_command(test, campaign)};
-  return text + way.text();
+  const std::vector<WayBack> ways = ways_back(campaign, found);
+  const bool has_folder = !ways.empty() && !ways.front().folder.empty();
+  return text + (has_folder ? ways.front() : WayBack{campaign_command(test, campaign)}).text();
 }
 
 std::string passing_message(const CampaignResult& result) {

@@ -68,8 +68,9 @@ class Worker {
   /// Fills in the explanation and the plan of `found` from the last run, whose report is `report`,
   /// and saves the run in CampaignOptions::out unless that is empty. Errors: it was not saved.
   [[nodiscard]] virtual Attempt<SavedRun> save(const Report& report, FoundViolation& found) = 0;
-  /// Saves the last run, which has no verdict because of `why`, in the directory `out`. `command`
-  /// repeats its seed. The folder is empty if `run` has saved it already. Errors: it was not saved.
+  /// Saves the last run, which has no verdict because of `why`, in the directory `out`. Without a
+  /// `why` it keeps its own verdict. `command` repeats its seed, or is empty. The folder is empty
+  /// if `run` has saved it already. Errors: it was not saved.
   [[nodiscard]] virtual Attempt<SavedRun> save_unknown(const std::string& out,
                                                        const std::string& why,
                                                        const std::string& command) = 0;

@@ -119,6 +119,7 @@ causalcheck_add_program(
     options/checked_file.cc options/checked_file.h
     options/corpus_place.cc options/corpus_place.h
     options/foreign_input.cc options/foreign_input.h
+    options/given_flags.cc options/given_flags.h
     options/judging_options.cc options/judging_options.h
     options/limit_options.cc options/limit_options.h
     options/own_place.cc options/own_place.h

@@ -18,4 +18,5 @@ causalcheck_add_tests(NAME cli_tests
     saved_files_test.cc
   DEPS causalcheck::print
   PROGRAMS causalcheck)
+causalcheck_add_python_test(cli/again_lines_test.py)
 causalcheck_add_python_test(cli/campaign_pages_test.py)

@@ -198,7 +198,10 @@ std::vector<WayBack> ways_back(const CampaignOptions& options, const FoundViolat
       ways.push_back({std::move(command), replays, folder});
     }
   }
-  ways.push_back({found.command, found.command_replays, {}});
+  const bool is_of_seed =
+      !found.command.empty() &&
+      (found.folder.empty() || found.command != again_command(options, found.folder));
+  if (is_of_seed) ways.push_back({found.command, found.command_replays, {}});
   const auto worked = [](const WayBack& way) { return way.replays.fails > 0; };
   if (std::any_of(ways.begin(), ways.end(), worked)) {
     std::erase_if(

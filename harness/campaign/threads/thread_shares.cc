@@ -198,12 +198,13 @@ class SharingWorker final : public Worker {
     return current_->describe(violation);
   }
   Attempt<SavedRun> save(const Report& report, FoundViolation& found) override {
-    if (current_ == plain_.get()) found.command = again_command(shares_.plain, seed_);
+    if (current_ == plain_.get() && !found.command.empty())
+      found.command = again_command(shares_.plain, seed_);
     return current_->save(report, found);
   }
   Attempt<SavedRun> save_unknown(const std::string& out, const std::string& why,
                                  const std::string& command) override {
-    const bool is_plain = current_ == plain_.get();
+    const bool is_plain = current_ == plain_.get() && !command.empty();
     return current_->save_unknown(out, why,
                                   is_plain ? again_command(shares_.plain, seed_) : command);
   }

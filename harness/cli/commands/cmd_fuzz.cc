@@ -242,7 +242,7 @@ ExitCode run_fuzz(const FuzzArguments& a) {
     Attempt<CorpusResult> replayed = replay_corpus(*folder, options);
     if (!replayed) return refuse(replayed.error().text);
     outcome.corpus = *std::move(replayed);
-    if (!a.json) print('\n' + corpus_to_text(a.corpus, outcome.corpus));
+    if (!a.json) print('\n' + corpus_to_text(options, a.corpus, outcome.corpus));
     if (outcome.corpus.verdict() == Verdict::kBreaks && !a.keep_going && !outcome.resumed) {
       logbook.close();
       return end_with_the_corpus(a, options, outcome);

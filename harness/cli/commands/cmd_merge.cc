@@ -75,7 +75,7 @@ void print_merged(const FuzzArguments& a, const CampaignOptions& options,
                   const FuzzOutcome& outcome) {
   print(shards_text(outcome.shards));
   if (!outcome.corpus.replays.empty() || !outcome.corpus.skipped.empty())
-    print('\n' + corpus_to_text("of the shards", outcome.corpus));
+    print('\n' + corpus_to_text(options, "of the shards", outcome.corpus));
   print_campaign(a, options, outcome);
   if (!outcome.unwritten.empty()) return;
   print(fmt::format("page    {}/index.html\nJUnit   {}\n", a.html, a.junit));

@@ -26,6 +26,7 @@
 #include "harness/cli/interrupt.h"
 #include "harness/cli/options/backend_of.h"
 #include "harness/cli/options/environment.h"
+#include "harness/cli/options/given_flags.h"
 #include "harness/cli/options/judging_options.h"
 #include "harness/cli/options/limit_options.h"
 #include "harness/cli/options/values.h"
@@ -66,6 +67,7 @@ struct ReplayArguments {
   bool json = false;
   bool debug = false;
   bool verbose = false;
+  std::string flags{};  // those of the above that the result depends on
 };
 
 /// Says that nothing could be run: with --json as an object too.
@@ -169,12 +171,15 @@ void enter_folder_of_first_run(const std::string& backend, std::string& saved, s
 
 /// Saves `run` below `out`, and returns its folder. What cannot be saved is said, and changes no
 /// verdict.
-std::string keep_evidence(const RunToSave& run, const std::string& out,
-                          const std::string& replayed) {
+std::string keep_evidence(const RunToSave& run, const std::string& out, const ReplayArguments& a) {
+  const std::string command = replay_command(a.path) + a.flags;
+  // A run that has missed the failure is unknown only beside the recorded one.
+  const auto again = [&](const std::string& folder) {
+    return run.report.verdict == Verdict::kBreaks ? replay_command(folder) + a.flags : command;
+  };
   // Under the campaign's name, an equal run would replace the recorded logs and the shrunk run.
-  const Attempt<SavedRun> saved =
-      save_last_run(run, out, artifact_name(run.plan.backend, run.plan.seed) + "-replay",
-                    replay_command(replayed), &replay_command);
+  const Attempt<SavedRun> saved = save_last_run(
+      run, out, artifact_name(run.plan.backend, run.plan.seed) + "-replay", command, again);
   for (const std::string& problem : saved ? saved->problems : std::vector{saved.error().text})
     complain("the replay was not saved whole: " + problem + "; --out names another folder");
   return saved ? saved->folder : "";
@@ -253,7 +258,7 @@ ExitCode run_replay(ReplayArguments a) {
       tally.folder = keep_evidence(
           {runner, store, plan, runner.history_file(ran), report, options.grounding,
            simulation == nullptr ? std::vector<SimulatedStep>() : simulation->steps()},
-          out, a.path);
+          out, a);
     }
     const ReportsCrashes* const reporter = powers_of(store).reports_crashes;
     const bool has_exited =
@@ -397,6 +402,7 @@ void add_replay(CLI::App& program, Action& action) {
       "backend receives its calls in the recorded order. Exit codes are those of fuzz. A "
       "failure that does not reproduce gives 2 (unknown), since that does not show it is fixed.");
   command->callback([&action, a, command] {
+    a->flags = given_flags(*command, {"--out", "--json", "--verbose", "--debug"});
     action = [a] { return run_replay(*a); };
     if (!has_document_file(a->path)) return;
     action = sync_action(*command, {"--claim", "--times", "--env", "--backend", "--json"}, [a] {

@@ -11,6 +11,7 @@
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/documents/commands.h"
 #include "harness/cli/options/checked_file.h"
+#include "harness/cli/options/given_flags.h"
 #include "harness/cli/options/values.h"
 #include "harness/cli/output.h"
 #include "harness/cli/run_files.h"
@@ -19,7 +20,6 @@
 #include "harness/report/html_report.h"
 #include "harness/report/keys/keyed_page.h"
 #include "harness/support/files/files.h"
-#include "harness/workload/plan/plan_file.h"
 
 namespace causalcheck::cli {
 namespace {
@@ -33,6 +33,7 @@ struct ReportArguments {
   std::string compare{};
   JudgingWords words{};
   ForeignWords foreign{};
+  std::string again{};  // gives the verdict of the page; empty for standard input
 };
 
 /// A history that was read and judged.
@@ -93,8 +94,7 @@ ExitCode report_foreign(const ReportArguments& a, const CheckedFile& checked) {
     }
   }
   if (a.svg.empty() || !a.output.empty()) {
-    const std::string command = a.path == "-" ? "" : "causalcheck explain " + shell_word(a.path);
-    const std::string page = keyed_page(report, file.history, title_of(a.path), command);
+    const std::string page = keyed_page(report, file.history, title_of(a.path), a.again);
     if (const auto failed = write_out(a.output.empty() ? default_output(a.path) : a.output, page)) {
       return *failed;
     }
@@ -142,11 +142,7 @@ ExitCode run_report(const ReportArguments& a) {
     if (const auto facts = read_run_facts(fs::path(first.path).parent_path().string())) {
       html.made_by = to_string(*facts);
     }
-    if (a.path != "-") {
-      const bool replays = plan_of_config(first.own.header.config).has_value();
-      html.commands.push_back(replays ? replay_command(a.path)
-                                      : "causalcheck explain " + shell_word(a.path));
-    }
+    if (!a.again.empty()) html.commands.push_back(a.again);
     const std::string output = a.output.empty() ? default_output(a.path) : a.output;
     if (const auto failed = write_out(output, html_report(html))) return *failed;
   }
@@ -183,10 +179,16 @@ void add_report(CLI::App& program, Action& action) {
       "shortcuts. `causalcheck explain` draws the same violation in the terminal. Exit codes "
       "are those of check.");
   command->callback([&action, a, command] {
+    // A replay could come out otherwise, since the flags and the store may have changed.
+    if (a->path != "-") {
+      a->again = "causalcheck explain " + shell_word(a->path) +
+                 given_flags(*command, {"--output", "--svg", "--compare"});
+    }
     action = [a] { return run_report(*a); };
     if (!has_document_history(a->path)) return;
-    action = sync_action(*command, {"--claim", "--output"},
-                         [a] { return report_document(a->path, a->words.claim, a->output); });
+    action = sync_action(*command, {"--claim", "--output"}, [a] {
+      return report_document(a->path, a->words.claim, a->again, a->output);
+    });
   });
 }
 

@@ -98,7 +98,8 @@ ExitCode explain_document(const std::string& path, const std::string& claim, boo
   return exit_code_of(run->report.verdict);
 }
 
-ExitCode report_document(const std::string& path, const std::string& claim, std::string output) {
+ExitCode report_document(const std::string& path, const std::string& claim,
+                         const std::string& again, std::string output) {
   if (output.empty()) output = beside_history(path, kPageFile);
   if (const auto can = expect_writable("--output", output); !can) return refuse(can.error().text);
   const std::vector<RunFile> files = run_files(path);
@@ -108,7 +109,6 @@ ExitCode report_document(const std::string& path, const std::string& claim, std:
     if (!run) return refuse(run.error().text);
     runs.push_back({file.name, *run});
   }
-  const std::string again = "causalcheck explain " + shell_word(path);
   const Attempt<void> written = write_output(output, report_page(runs, path, again));
   if (!written) return refuse(written.error().text, ExitCode::kInternal);
   if (output != "-") print(output + '\n');

@@ -41,7 +41,7 @@ inline constexpr std::uint32_t kSyncEventsDefault = 40;
 [[nodiscard]] ExitCode explain_document(const std::string& path, const std::string& claim,
                                         bool json);
 [[nodiscard]] ExitCode report_document(const std::string& path, const std::string& claim,
-                                       std::string output);
+                                       const std::string& again, std::string output);
 
 struct DocumentReplay {
   std::string path{};

@@ -34,7 +34,8 @@ Json skipped_entries(const CorpusResult& result) {
 
 }  // namespace
 
-std::string corpus_to_text(const std::string& folder, const CorpusResult& result) {
+std::string corpus_to_text(const CampaignOptions& options, const std::string& folder,
+                           const CorpusResult& result) {
   std::string text = fmt::format("corpus {}: {} saved plan{}", folder, result.replays.size(),
                                  result.replays.size() == 1 ? "" : "s");
   for (const CorpusOutcome outcome : kOutcomes) {
@@ -49,7 +50,8 @@ std::string corpus_to_text(const std::string& folder, const CorpusResult& result
   for (const CorpusReplay& replay : result.replays) {
     text +=
         fmt::format("  {:<15} {}\n    {}\n", to_string(replay.outcome), replay.path, replay.text);
-    if (replay.fails()) text += fmt::format("    Again: {}\n", replay.command());
+    if (replay.fails())
+      text += fmt::format("    Again: {}\n", replay.command() + replay_flags(options));
   }
   for (const SkippedEntry& entry : result.skipped) {
     text += fmt::format("  {:<15} {}\n    {}\n", "skipped", entry.path, entry.text());

@@ -11,7 +11,8 @@
 namespace causalcheck::cli {
 
 /// What became of the plans saved in `folder`, one a line after the counts.
-[[nodiscard]] std::string corpus_to_text(const std::string& folder, const CorpusResult& result);
+[[nodiscard]] std::string corpus_to_text(const CampaignOptions& options, const std::string& folder,
+                                         const CorpusResult& result);
 
 /// Why a campaign has no verdict of its own that ended at its corpus.
 inline constexpr std::string_view kNoNewSeeds =

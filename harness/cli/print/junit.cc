@@ -105,18 +105,19 @@ std::string first_line(std::string_view text) {
 }
 
 // What a saved plan came to, for people; with the command where that shows it again.
-std::string replay_text(const CorpusReplay& replay) {
-  return fmt::format("{}: {}{}", to_string(replay.outcome), replay.text,
-                     replay.fails() ? "\nAgain: " + replay.command() + "\n" : "");
+std::string replay_text(const CampaignOptions& options, const CorpusReplay& replay) {
+  return fmt::format(
+      "{}: {}{}", to_string(replay.outcome), replay.text,
+      replay.fails() ? "\nAgain: " + replay.command() + replay_flags(options) + "\n" : "");
 }
 
 void add_saved_plan(Suite& suite, const CampaignOptions& options, const CorpusReplay& replay) {
   pugi::xml_node test = suite.add(options.plan.backend, "saved plan " + replay.path);
   if (replay.fails()) {
-    suite.fail(test, replay.fingerprint, first_line(replay.text), replay_text(replay));
+    suite.fail(test, replay.fingerprint, first_line(replay.text), replay_text(options, replay));
   } else if (replay.outcome == CorpusOutcome::kNotReplayed) {
     suite.report_error(test, to_string(replay.outcome), first_line(replay.text),
-                       replay_text(replay));
+                       replay_text(options, replay));
   }
 }
 
@@ -221,9 +222,9 @@ std::string campaign_to_annotations(const CampaignOptions& options, const Campai
   std::string lines;
   for (const CorpusReplay& replay : corpus.replays) {
     if (replay.outcome == CorpusOutcome::kNotSeen) continue;
-    lines +=
-        annotation(replay.fails() ? AnnotationLevel::kError : AnnotationLevel::kWarning,
-                   fmt::format("{}: saved plan {}", backend, replay.path), replay_text(replay));
+    lines += annotation(replay.fails() ? AnnotationLevel::kError : AnnotationLevel::kWarning,
+                        fmt::format("{}: saved plan {}", backend, replay.path),
+                        replay_text(options, replay));
   }
   for (const SkippedEntry& entry : corpus.skipped) {
     lines +=

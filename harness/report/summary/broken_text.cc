@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "harness/campaign/seed_command.h"
 #include "harness/report/summary/summary_text.h"
 #include "harness/report/summary/workload_notes.h"
 #include "harness/support/text/words.h"
@@ -27,15 +28,18 @@ BrokenGuarantee broken_text(const CampaignOptions& options, const CampaignResult
   said.guarantee = id;
   const std::uint64_t seed = examples.seeds.empty() ? 0 : examples.seeds.front();
   // The kind of violation that this seed is the example of, if it is one.
-  const auto found = std::find_if(result.found.begin(), result.found.end(),
-                                  [&](const FoundViolation& f) { return f.seed == seed; });
+  const auto found = std::ranges::find_if(result.found, [&](const FoundViolation& f) {
+    return f.seed == seed && (f.report == nullptr || (*f.report)[id].answer == Answer::kBreaks);
+  });
   std::string more;  // to be said of the run that explains it
+  bool is_of_shrunk = false;
   if (found != result.found.end() && found->shrunk_comes_first()) {
     auto same = std::ranges::find(found->shrunk_broken, id, &BrokenGuarantee::guarantee);
     // A shrunk script may show the same symptom under another guarantee.
     if (same == found->shrunk_broken.end() && id == found->guarantee)
       same = found->shrunk_broken.begin();
     if (same != found->shrunk_broken.end()) {
+      is_of_shrunk = true;
       said = *same;
       said.guarantee = id;
       more = fmt::format("This is the run of seed {}, {}{}{}.\n", seed, shrunk_sizes(*found),
@@ -54,11 +58,15 @@ BrokenGuarantee broken_text(const CampaignOptions& options, const CampaignResult
                       tally.runs_broken > examples.seeds.size() ? " and others" : "");
   text += more;
   if (found == result.found.end()) {
-    text += fmt::format("Again: {}\n", again_command(options, seed));
+    const std::string command = seed_command(options, result.summary, seed);
+    text += command.empty() ? "That run was not saved, and its seed alone makes another one.\n"
+                            : "Again: " + command + '\n';
     return said;
   }
   std::vector<std::string> others = found->folders();
   for (const WayBack& way : ways_back(options, *found)) {
+    // The shrunk run need not break what the recorded one does.
+    if (!is_of_shrunk && !way.folder.empty() && way.folder == found->shrunk_folder) continue;
     if (!way.folder.empty()) text += "Artifact: " + way.folder + '\n';
     std::erase(others, way.folder);
     text += way.text();
