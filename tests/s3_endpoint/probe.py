@@ -83,7 +83,7 @@ def make(env):
         if "reads-clocks" in WORDS and key == "a":
             note(**{name: read() for name, read in timed_calls.CLOCKS.items()})
         if "has-child" in WORDS and key == "a":
-            subprocess.run(["/bin/sleep", "0.05"], env={}, timeout=5, check=True)
+            subprocess.run(["/bin/sleep", "0.5"], env={}, timeout=8, check=True, capture_output=True)
         for name in SLEEPS if "sleeps" in WORDS and key == "a" else ():
             began = time.time()
             SLEEPS[name]()

@@ -168,10 +168,15 @@ std::optional<Time> ClientProcess::await_children(Time horizon, Time limit) {
   while (true) {
     const Time from = std::max(awaited_until_, clock_.monotonic());
     const Time timer = clock_.next_timer().value_or(horizon);
-    if (timer <= from || timer >= horizon || !has_child_in_real_time()) return std::nullopt;
-    const Time time = std::clamp(timer - from, kShortestTimer, limit);
-    if (const std::optional<Time> waited = await_news(time, limit)) return waited;
-    awaited_until_ = timer;
+    if (timer <= from || timer >= horizon) return std::nullopt;
+    Time time = kShortestTimer;
+    // A client that had something to show has settled without a look for new processes.
+    if (!threads_.find_processes()) {
+      if (!has_child_in_real_time()) return std::nullopt;
+      time = std::clamp(timer - from, kShortestTimer, limit);
+      if (const std::optional<Time> waited = await_news(time, limit)) return waited;
+      awaited_until_ = timer;
+    }
     settle(limit);
     if (has_news()) return time;
   }
