@@ -30,7 +30,7 @@ bool Contract::is_atomic(ApiVerb verb) const {
     case ApiVerb::kBatch:
       return sees_latest();
     case ApiVerb::kTransact:
-      return sees_latest() && !claims_isolation;  // a weaker level lets transactions overlap
+      return sees_latest() && !names_level_of_transactions;
     default:
       return false;
   }
@@ -68,6 +68,9 @@ Contract contract_of(const TableOffer& offer, const Declaration& declared) {
   contract.is_serial = offer.is_synchronous || !offer.overlaps;
   contract.claims_isolation = std::ranges::any_of(all_guarantees(), [&](Guarantee id) {
     return is_isolation_level(id) && is_claimed(declared, id);
+  });
+  contract.names_level_of_transactions = std::ranges::any_of(all_guarantees(), [&](Guarantee id) {
+    return is_of_transactions(id) && (declared.claims.contains(id) || declared.waived.contains(id));
   });
   contract.has_tokens = offer.takes_tokens == true;
   contract.has_revisions =

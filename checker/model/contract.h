@@ -21,7 +21,8 @@ struct Contract : ContractTerms {
   bool notifications_are_reads = false;
   bool is_serial = false;         // its adapter finishes each call before it takes the next
   bool claims_isolation = false;  // snapshot isolation or more
-  bool may_lose_updates = false;  // its level promises no atomicity between replicas
+  bool names_level_of_transactions = false;  // it claims or waives one
+  bool may_lose_updates = false;             // its level promises no atomicity between replicas
 
   /// Whether a read sees every write that has returned, so that a key has one current value.
   [[nodiscard]] bool sees_latest() const {
