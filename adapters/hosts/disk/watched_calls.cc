@@ -128,7 +128,7 @@ void WatchedCalls::note_unwatched_call(const FileCall& call) {
   if (call.kind == Kind::kSignalHandler) return processes.note_handler(call);
   if (call.paths.empty() || call.opens_to_read()) return;
   const std::optional<std::string> given = TracedThread(call.thread).text_at(call.paths[0].address);
-  if (given && given->starts_with(path)) processes.remember(call.thread);
+  if (given && given->starts_with(path + '/')) processes.remember(call.thread);
 }
 
 WatchedCalls::Reply WatchedCalls::on_call(const FileCall& call, ReportedCalls reported) {
