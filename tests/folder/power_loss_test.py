@@ -54,7 +54,7 @@ class PowerLoss(FolderTest):
         mine = pathlib.Path("/dev/shm", f"test-{os.getpid()}-{self.folder.name}")
         mine.write_text("mine")
         self.addCleanup(mine.unlink)
-        self.env["SEGMENT"] = str(mine)
+        self.env["SEGMENT"] = self.env["CAUSALCHECK_WRITABLE"] = str(mine)
         for mark in ("boot-id", "segment", "semaphore"):
             with self.subTest(mark):
                 self.fuzz(store(f"Rebooting {mark}"), "--faults power-loss", 0, runs=2)
@@ -65,8 +65,11 @@ class PowerLoss(FolderTest):
         self.write("reader.py", READER)
         self.fuzz("'exec:python3 -S reader.py'", "--faults power-loss", 0)
 
-    def test_without_faults_an_interrupted_store_runs_unwatched_and_its_daemon_is_killed(self) -> None:
-        self.fuzz(store("Signalled daemon"), "", 0, runs=2)
+    def test_without_faults_the_daemon_of_a_store_is_killed(self) -> None:
+        self.fuzz(store("Signalled daemon restarts-calls"), "", 0, runs=2)
+
+    def test_a_store_is_not_blamed_for_the_eintr_that_the_guard_of_older_files_causes(self) -> None:
+        self.assertIn("SA_RESTART", self.fuzz(store("Signalled"), "", 2, runs=1)["why"])
 
     def test_the_artifact_has_the_model_and_the_damaged_folder(self) -> None:
         # With one client no calls overlap, so the replay takes the same course.

@@ -7,6 +7,7 @@
 #include <functional>
 #include <utility>
 
+#include "adapters/hosts/disk/folder_image.h"
 #include "adapters/hosts/disk/outside_files.h"
 #include "adapters/hosts/exec/exec_session.h"
 #include "adapters/hosts/exec/folder_backend.h"
@@ -122,7 +123,9 @@ Result<std::unique_ptr<ExecBackend>> ExecBackend::start(const std::string& spec,
   Result<ExecHello> hello = hello_of(*channel, kHelloWait);
   if (hello.has_error()) return hello.error();
   if (hello->in_folder && setup.home != nullptr && setup.outside == nullptr) {
-    channel.reset();
+    channel.reset();  // a daemon of it may live on, and hold a lock in the folder
+    const Result<void> emptied = fill_folder(setup.variables.at("CAUSALCHECK_FOLDER"), {});
+    if (emptied.has_error()) return emptied.error();
     guard_outside_files(command, setup);
     return start(spec, command, std::move(setup));
   }
