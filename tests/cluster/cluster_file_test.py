@@ -53,6 +53,7 @@ class Network(ClusterTest):
         fault = {"kind": "partition", "target": target, "pick": pick, "length_ms": 500, "recovery_ms": 500}
         # A gap shows only on a link that has carried a heartbeat before the cut.
         self.write("heard", "")
+        self.env["CAUSALCHECK_WRITABLE"] = f"{self.folder}/heard:{self.folder}/gaps"
         toy = self.toy(nodes=nodes, init=f"until [ $(wc -l <heard) = {nodes * (nodes - 1)} ]; do sleep 0.02; done")
         self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": toy,
                                             "events": 30, "faults": ["partition"], "long_fault": fault}))

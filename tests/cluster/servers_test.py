@@ -69,7 +69,8 @@ class Faults(ServerTest):
         self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": toy, "faults": ["shutdown"], "long_fault": fault,
                                             "script": [{"invoke": "put", "args": ["a", "v1"]}, {"invoke": "get", "args": ["a"]}]}))
         self.sh("causalcheck replay plan.json --times 1")
-        self.assertEqual(self.read("steps").splitlines()[3:], [f"n{node} {step}" for node in (1, 2, 3) for step in ("down", "up")])
+        # The probe has started and stopped the three nodes once before.
+        self.assertEqual(self.read("steps").splitlines()[9:], [f"n{node} {step}" for node in (1, 2, 3) for step in ("down", "up")])
 
     def test_a_node_that_ignores_sigterm_is_not_killed_unless_crashes_are_asked_for(self) -> None:
         flags = f"--env TOY=ignores-sigterm --env VERSION=forgets --faults shutdown --seed 2 --runs 1 --vary none {FIND_ONLY}"

@@ -38,6 +38,7 @@ class User(VirtualTimeTest):
     def test_a_node_has_the_rights_of_its_user(self) -> None:
         self.needs(os.geteuid() == 0 and os.access("/usr/bin/python3", os.X_OK), "root, or /usr/bin/python3")
         self.sh("chmod -R a+rX .; echo mine >private; chmod 600 private")
+        self.env["CAUSALCHECK_WRITABLE"] = str(self.folder / "private")  # so only its rights can keep the node out
         start = "echo theirs >private; cat /proc/sys/kernel/random/boot_id || exit; exec /usr/bin/" + TOY["start"]
         said = self.fuzz(self.table(user="daemon", start=start), FAILING, 1)
         self.assertEqual(self.read("private"), "mine\n", said)

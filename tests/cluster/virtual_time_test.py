@@ -36,6 +36,7 @@ class Replays(VirtualTimeTest):
         self.assertIn("1 fails still", self.sh(f"causalcheck fuzz {flags}", 1))
 
     def test_a_run_that_does_not_repeat_keeps_its_verdict_and_says_so(self) -> None:
+        self.env["CAUSALCHECK_WRITABLE"] = str(self.folder / "starts")
         backend = self.table(setup="echo 1 >>starts; sleep $(wc -l <starts)")
         said = self.fuzz(backend, "--env TOY=no-fsync --faults power-loss --seed 1 --runs 5 --shrink-time 0 --confirm-time 10m", 1)
         self.assertIn("its replay is not exact", said)

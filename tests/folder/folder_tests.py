@@ -31,7 +31,7 @@ class FolderTest(ProgramTest):
         # A store starts at every cut, and with a copy of the library it can keep the bytecode.
         shutil.copytree(SOURCE / "libraries/python/causalcheck", self.folder / "library/causalcheck")
         self.env |= {"PYTHONPATH": str(self.folder / "library"), "PYTHONDONTWRITEBYTECODE": ""}
-        self.env |= {"OUTSIDE": str(self.outside), "TMPDIR": str(self.folder / "tmp")}
+        self.env |= {"OUTSIDE": str(self.outside), "CAUSALCHECK_WRITABLE": str(self.outside), "TMPDIR": str(self.folder / "tmp")}
 
     def fuzz(self, backend: str, flags: str, code: int, runs: int = 0, events: int = 16) -> Any:
         """Runs that are to hold are few; a campaign that is to break ends when it does."""
