@@ -85,7 +85,7 @@ impl<'a> Adapter<'a> {
         if self.test.needs_s3 && self.s3_name.is_none() {
             return Ok(object! {"api": object! {"needs_s3": true}}); // a store would find the user's own bucket
         }
-        if self.test.has_folder && env::var("CAUSALCHECK_UNGUARDED").is_ok_and(|value| !value.is_empty()) {
+        if self.test.has_folder && env::var("CAUSALCHECK_UNGUARDED").map_or(false, |value| !value.is_empty()) {
             return Ok(object! {"api": object! {"needs_guard": true}}); // or the user's own files
         }
         let store = self.start_run(None, &Value::Null)?;
