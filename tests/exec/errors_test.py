@@ -96,7 +96,7 @@ class Errors(ProgramTest):
             said = self.fuzz(f"if request['op'] == '{op}': fail()", 4)
             self.assertRegex(said, r"the store could not be made: planted\n +at split \(tree.py:7\)")
 
-    def test_lag_is_not_taken_for_folded_keys(self) -> None:
+    def test_lag_is_allowed_but_folded_keys_are_not(self) -> None:
         store = """
             offer.update(connects=True, claims=[], contract={"consistency": "eventual", "evicts": False})
             late = []
@@ -109,7 +109,7 @@ class Errors(ProgramTest):
                 return value
         """
         self.assertNotIn("family", self.fuzz(store % ("k", "k"), 0, "--runs 20"))
-        self.assertIn("family case", self.fuzz(store % ("k.lower()", "k.lower()"), 0, "--runs 20"))
+        self.assertIn("model breaks", self.fuzz(store % ("k.lower()", "k.lower()"), 1, "--runs 20"))
 
     def test_the_drain_waits_for_the_lag(self) -> None:
         queue = """
