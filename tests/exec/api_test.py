@@ -109,8 +109,9 @@ class Verbs(ApiTest):
             with self.subTest(bug):
                 self.breaks(f"{MAP} {bug}", f"--runs 3000 {FIND_ONLY}")
 
-    def test_a_phantom_needs_a_claim(self) -> None:
-        self.holds(f"{MAP} phantom")
+    def test_a_phantom_breaks_unless_a_weaker_level_is_claimed(self) -> None:
+        self.holds(f"{MAP} phantom", "--runs 200 --claim read-atomic")
+        self.assertIn("no order of the overlapping calls", self.breaks(f"{MAP} phantom", "--runs 3000")["counterexample"])
         self.assertIn("no order of the overlapping calls", self.breaks(f"{MAP} phantom", "--runs 3000 --claim serializable")["counterexample"])
 
     def test_a_failure_is_a_few_calls_that_replay(self) -> None:
@@ -186,7 +187,7 @@ class Adapters(ApiTest):
 
     def test_folded_keys_and_evictions_need_a_line_of_contract(self) -> None:
         folds = "(() => { const map = new Map(); return {put: (k, v) => map.set(k.toLowerCase(), v), get: (k) => map.get(k.toLowerCase())%s}; })"
-        self.assertIn('declare keys: ["plain"]', self.sh(f"causalcheck fuzz 'exec:{self.adapter(folds % '')}' --seed 1 --runs 1 {UNTIMED}", 1))
+        self.assertIn("model breaks", self.sh(f"causalcheck fuzz 'exec:{self.adapter(folds % '')}' --seed 1 --runs 1 {UNTIMED}", 1))
         self.holds(self.adapter(folds % ", contract: {keys: ['plain']}"), "--runs 20")
         evicts = ("() => { const map = new Map(); return {get: (k) => map.get(k), put(k, v) { map.set(k, v); "
                   "if (map.size > 500) map.delete(map.keys().next().value); }%s}; }")
