@@ -41,8 +41,7 @@ function(_causalcheck_common target)
   target_include_directories(${target} PUBLIC
     $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>
     $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/causalcheck>)
-  # The sources are C++23. The installed headers stay C++20, because released programs that include them are.
-  target_compile_features(${target} PUBLIC cxx_std_20)
+  target_compile_features(${target} PUBLIC cxx_std_23)
   target_compile_options(${target} PRIVATE ${CAUSALCHECK_WARNINGS})
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_UNITY_BUILD)
     # The compiler collects no garbage below 1 GB. Where precompiled headers do not fit, it reads the plain ones.

@@ -1,12 +1,12 @@
 #pragma once
 
-#include <boost/system/result.hpp>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "checker/history.h"
+#include "harness/support/text/expected.h"
 
 namespace causalcheck {
 
@@ -50,10 +50,6 @@ std::string_view to_string(ErrorCode code);
 
 /// A value or an Error. The alias cannot carry [[nodiscard]]: every function returning one does.
 template <class T>
-using Result = boost::system::result<T, Error>;
-
-/// What Result<T>::value() does with an Error: taking a value that is not there is a bug.
-[[noreturn]] void throw_exception_from_error(const Error& error,
-                                             const boost::source_location& where);
+using Result = Expected<T, Error>;
 
 }  // namespace causalcheck

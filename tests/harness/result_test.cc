@@ -28,13 +28,13 @@ TEST(ErrorCode, EachHasANameOfItsOwn) {
   EXPECT_EQ(names.count("unknown"), 0U);
 }
 
-TEST(Result, TakingTheValueOfAnErrorThrowsItsCodeAndText) {
+TEST(Result, TakingTheValueOfAnErrorThrowsItsPlaceAndText) {
   const Result<int> failed = Error(ErrorCode::kDeadline, "no answer from B");
   try {
     static_cast<void>(failed.value());
     FAIL() << "nothing was thrown";
   } catch (const std::logic_error& error) {
-    EXPECT_THAT(error.what(), testing::HasSubstr("deadline"));
+    EXPECT_THAT(error.what(), testing::HasSubstr("result_test.cc:"));
     EXPECT_THAT(error.what(), testing::HasSubstr("no answer from B"));
     EXPECT_THAT(error.what(), testing::Not(testing::HasSubstr("/")));  // no path of a machine
   }

@@ -1,8 +1,9 @@
 #pragma once
 
-#include <boost/system/result.hpp>
 #include <string>
 #include <utility>
+
+#include "harness/support/text/expected.h"
 
 namespace causalcheck {
 
@@ -21,10 +22,6 @@ struct Refusal {
 
 /// A value or a Refusal. The alias cannot carry [[nodiscard]]: every function returning one does.
 template <class T>
-using Attempt = boost::system::result<T, Refusal>;
-
-/// What Attempt<T>::value() does with a Refusal: taking a value that is not there is a bug.
-[[noreturn]] void throw_exception_from_error(const Refusal& refusal,
-                                             const boost::source_location& where);
+using Attempt = Expected<T, Refusal>;
 
 }  // namespace causalcheck
