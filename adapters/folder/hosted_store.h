@@ -4,6 +4,7 @@
 
 #include "adapters/folder/spare_process.h"
 #include "adapters/folder/store_test.h"
+#include "harness/testing/gtest.h"
 #include "harness/testing/named_backend_test.h"
 
 namespace causalcheck {

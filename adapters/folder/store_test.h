@@ -1,5 +1,7 @@
 #pragma once
 
+#include <gtest/gtest.h>
+
 #include <chrono>
 #include <cstdint>
 #include <initializer_list>
@@ -8,7 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "harness/testing/gtest.h"
+#include "harness/run/run_limits.h"
+#include "harness/search/search_scope.h"
+#include "harness/shrink/default_time.h"
 #include "harness/testing/nodes.h"
 #include "harness/testing/verbs.h"
 #include "harness/workload/plan/fault_kind.h"
@@ -19,7 +23,7 @@
 namespace causalcheck {
 
 /// `{FaultKind::kCrash, FaultKind::kPowerLoss}`, or a value of `fuzz --faults` such as "heavy".
-/// By default nodes get all their faults, and any other store none.
+/// By default a folder, a bucket and nodes get the faults that their contract survives.
 struct FaultList {
   FaultList(const char* given = "default") : words(given) {}
   FaultList(std::initializer_list<FaultKind> kinds);

@@ -16,6 +16,7 @@
 #include "harness/formats/history/history_file.h"
 #include "harness/run/call_outcomes.h"
 #include "harness/run/record/hold_events.h"
+#include "harness/run/run_limits.h"
 #include "harness/run/schedule/threads_scheduler.h"
 #include "harness/store/settings.h"
 #include "harness/workload/cascade/cascade.h"
@@ -90,34 +91,12 @@ struct RunResult {
   AllValueOutcomes values{};                     // not of a replay
   LongFaultTally long_faults{};
   Coverage coverage{};  // not of a replay
-  /// The first of each kind, if the plan has `records_calls` and the store stayed up.
+  /// The first of each kind, if the store stayed up.
   std::vector<UnexplainedError> errors{};
   bool went_down = false;  // the backend exited or was killed for hanging, without a fault
   bool has_hung = false;   // the first of `errors` is a call of a table that did not return
   std::vector<std::string> buggify_names{};  // of the points that it has reached
   SitesOfNodes sites_of_nodes{};             // if its long faults are aimed at sites
-};
-
-/// The limits that a user may set. Each has a default.
-struct RunLimits {
-  static constexpr std::uint32_t kDefaultMaxErrorPpm = 10'000;
-  /// How many in a million calls of one type may end in errors that no injected fault explains.
-  std::optional<std::uint32_t> max_error_ppm{};
-  /// On threads: how long a call may take, and how long a store may need to recover from a fault.
-  std::optional<Time> call_timeout{};
-  /// How long a run may go without a successful call.
-  std::optional<Time> stall_timeout{};
-  /// Whether a campaign is unknown if it has a gap (docs/reference/unknown.md) other than those in
-  /// `untested`.
-  bool strict = false;
-  std::vector<std::string> untested{};
-
-  /// The stall timeout if one is set, else three call timeouts if that is set.
-  [[nodiscard]] std::optional<Time> stall() const {
-    if (stall_timeout || !call_timeout) return stall_timeout;
-    return 3 * *call_timeout;
-  }
-  bool operator==(const RunLimits&) const = default;
 };
 
 /// How runs are judged and told apart.
@@ -185,7 +164,7 @@ class Runner {
   [[nodiscard]] const std::vector<std::uint32_t>& consumed() const;
   /// `plan`, as the last run ran it, with its choices made explicit: it needs no seed any more, and
   /// running it under the deterministic scheduler gives the same history byte for byte, header and
-  /// all. On threads that is `script_plan`, if `plan` has `records_calls`.
+  /// all. On threads that is `script_plan`.
   [[nodiscard]] Plan explicit_plan(const Plan& plan) const;
   /// `plan` with the calls and faults of the last run as its script. Without one if they are more
   /// than kScriptEntriesMax.

@@ -6,6 +6,7 @@ causalcheck_add_library(
     explorer.cc explorer.h
     programs.cc programs.h
     search.cc search.h
+    search_scope.h
     search_subject.h
     search_text.cc search_text.h
     searched_programs.cc searched_programs.h

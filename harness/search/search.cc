@@ -330,7 +330,6 @@ Plan program_plan(const PlanOptions& options, const CallProgram& program) {
   plan.faults = options.faults;
   plan.environment = options.environment;
   plan.program = program;
-  plan.records_calls = true;
   return plan;
 }
 

@@ -43,7 +43,6 @@ Attempt<std::vector<CallProgram>> plain_programs(const Backend& backend,
 /// With only such arguments as every store takes.
 Attempt<ApiMenu> menu_of_table(Backend& backend, const CampaignOptions& options) {
   Plan opening{.backend = options.plan.backend, .clients = 1};
-  opening.records_calls = true;
   opening.script.push_back({.verb = Verb::kInvoke, .invocation = {ApiVerb::kClose}});
   Runner runner(backend, RunnerOptions{});
   const RunResult run = runner.run(opening);

@@ -14,6 +14,7 @@
 #include "harness/formats/history/history_file.h"
 #include "harness/run/run.h"
 #include "harness/run/schedule/watchdog.h"
+#include "harness/shrink/default_time.h"
 #include "harness/workload/plan/plan.h"
 
 namespace causalcheck {
@@ -57,11 +58,6 @@ struct ShrinkOptions {
   std::optional<std::chrono::nanoseconds> time_max{};
   std::chrono::nanoseconds overtime = std::chrono::seconds(30);
 };
-
-/// The default `shrink_time` of a test, which shrinks for as long as that gains. The nanosecond
-/// tells it from ten seconds that a test has set as its limit.
-inline constexpr std::chrono::nanoseconds kDefaultShrinkTime =
-    std::chrono::seconds(10) + std::chrono::nanoseconds(1);
 
 /// What one run of a candidate came to.
 struct ShrinkTrial {
