@@ -188,7 +188,7 @@ struct History {
   std::vector<InstalledView> views{};
   std::vector<SentInView> sent_in{};
   std::vector<StalledMember> stalls{};
-  /// By start. Empty unless the harness recorded the run, and its plan has `records_calls`.
+  /// By start. Empty unless the harness recorded the run.
   std::vector<RecordedCall> calls{};
   /// The run followed a script, so it has only the final reads that the script lists.
   bool is_scripted = false;

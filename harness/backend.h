@@ -109,12 +109,8 @@ struct RunInfo {
   /// Set in a run of the whole API: the choice for each of the store's options that has another
   /// than its first.
   std::optional<std::map<std::string, std::uint32_t>> api_options{};
-  /// A simulated service may draw among its legal behaviours. False for older saved plans.
-  bool varies_services = false;
   /// Where each client has a process of its own, two of them share one in this run.
   bool pairs_clients = false;
-  /// The calls of a script with StoreNeed::kUnstated. Otherwise empty.
-  std::vector<Invocation> calls_of_older_plan{};
   /// Of a simulated network: the seed of its nodes, and whether it reports their messages.
   std::uint32_t network_seed = 0;
   bool traces_messages = false;
@@ -124,12 +120,7 @@ struct RunInfo {
   std::string journal{};
   /// A host may give all its runs one `id`, so that they replay exactly. This one still differs.
   std::string unique_id{};
-  /// Where runs have one id, earlier releases began keys with a prefix of four bytes, some of them
-  /// only in a store that showed no data. A plan that they have saved keeps it where that is safe.
-  enum class SavedPrefix : std::uint8_t { kLong, kShort, kShortWithoutData };
-  SavedPrefix saved_prefix = SavedPrefix::kLong;
-  bool zeroes_any_byte = false;  // as Plan::zeroes_any_byte
-  bool has_other_jobs = false;   // as RunnerOptions::has_other_jobs
+  bool has_other_jobs = false;  // as RunnerOptions::has_other_jobs
 };
 
 /// Who opens a session.

@@ -201,6 +201,7 @@ CorpusReplay replay_entry(const CorpusEntry& entry, Worker& worker,
     worst.outcome = CorpusOutcome::kNotReplayed;
     worst.text = "none of its faults hit an operation; it was: " + entry.sentence;
   }
+  if (!worst.fails() && !entry.upgrade.empty()) worst.text += "; " + entry.upgrade;
   return worst;
 }
 
@@ -357,11 +358,11 @@ Attempt<CorpusEntry> parse_corpus_entry(std::string_view text) {
   if (!loaded) return Refusal::because("its plan: " + loaded.error().text);
   if (loaded->plan.script.empty() && loaded->stored_hash != loaded->hash) {
     return Refusal::because(fmt::format(
-        "its plan's hash is {}, but it says \"{}\": it was changed, or saved by another version, "
-        "and would run something else",
+        "its plan's hash is {}, but it says \"{}\": it was changed, and would run something else",
         loaded->hash, loaded->stored_hash));
   }
   entry.plan = std::move(loaded->plan);
+  entry.upgrade = loaded->upgrade;
   if (json.contains("run") && entry.plan.script.empty()) {
     std::string lines;
     for (const OrderedJson& line : json["run"]) lines += dump_json(line) + '\n';
@@ -485,8 +486,7 @@ std::vector<CorpusEntry> corpus_entries(const CampaignOptions& options,
                       found.shrunk_comes_first() ? found.shrunk_sentence : found.sentence,
                       found.plan_run
                           ? found.plan_run->history.declared
-                          : checked_in(found.plan, options.settings, promises_of(result.declared),
-                                       offer.json["contract"]),
+                          : checked_in(found.plan, options.settings, result.declared, offer.json),
                       options.grounding,
                       found.plan,
                       found.plan_run};

@@ -34,6 +34,7 @@ struct CorpusEntry {
   /// entries of earlier releases.
   Datum choices{};
   bool has_contract = false;  // `judged_by` includes what the contract of its table claims
+  std::string upgrade{};      // as LoadedPlan::upgrade
 };
 /// How such a file starts.
 inline constexpr std::string_view kSyncEntryHead = R"({"sync_plan":1,"class":)";

@@ -96,7 +96,6 @@ Attempt<void> FaultInjector::begin(const Plan& plan, std::function<void()> on_se
   clients_.clear();
   calls_.clear();
   noted_.clear();
-  reaches_all_ = plan.records_calls;
   inside_calls_ = faults_inside_calls(plan);
   open_windows_.clear();
   node_windows_.clear();
@@ -138,7 +137,7 @@ Attempt<void> FaultInjector::begin_long_fault(const Plan& plan) {
 }
 
 FaultSet FaultInjector::faults_inside_calls(const Plan& plan) const {
-  if (powers_.simulation == nullptr || (plan.choices && !plan.interrupts_calls)) return {};
+  if (powers_.simulation == nullptr) return {};
   FaultSet kinds = powers_.simulation->storage_faults() & armed_ & kFaultsInsideCalls;
   if (kinds.contains(FaultKind::kRestartClient) &&
       (!is_of_api(plan.script) ||

@@ -112,8 +112,6 @@ class FaultInjector final : public LinkFaults {
   /// The faults that calls drew, and the draws of their cuts, by the start of the call. Those of
   /// the cut before the final read stand at kNever.
   [[nodiscard]] const std::map<Position, PlannedCall>& noted_calls() const { return noted_; }
-  /// Whether a call of this verb can meet a fault in this run.
-  [[nodiscard]] bool reaches(Verb verb) const { return reaches_all_ || !row_of(verb).method; }
   /// Injects a fault that `stands_alone`, between the calls of `client`. Inside an OperationScope.
   void inject(const ClientInfo& client, Runtime& runtime, const ScriptFault& fault);
   /// As `stop`, but later calls may meet faults again. Waits until all has `settled`.
@@ -137,8 +135,6 @@ class FaultInjector final : public LinkFaults {
   [[nodiscard]] bool strikes_sessions(FaultKind kind) const {
     return possible_[static_cast<std::size_t>(FaultSite::kCommit)].contains(kind);
   }
-  /// Whether storage calls of this run can meet kFaultsInsideCalls; see Plan::interrupts_calls.
-  [[nodiscard]] bool interrupts_calls() const { return !inside_calls_.empty(); }
   [[nodiscard]] bool stopped() const { return stopped_; }
   /// The last reads wait for each late request from the first of these to the second.
   void late_request_sent() { ++late_open_; }
@@ -284,7 +280,6 @@ class FaultInjector final : public LinkFaults {
   std::deque<FaultedClient> clients_{};
   std::deque<FiberCall> calls_{};  // by fiber
   std::map<Position, PlannedCall> noted_{};
-  bool reaches_all_ = false;
   FaultSet inside_calls_{};  // those of kFaultsInsideCalls that storage calls can meet
   bool has_hold_ = false;    // then only the script's faults strike storage calls
   bool is_scripted_ = false;

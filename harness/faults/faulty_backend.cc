@@ -102,7 +102,6 @@ std::shared_ptr<Session> FaultySession::open_for_later() {
 }
 
 Result<Reply> FaultySession::perform(const Call& call, Time deadline) {
-  if (!faults_.reaches(call.verb)) return pass_on(call, deadline);
   const HarnessScope here(faults_.scheduler());
   // What is held up holds up what is behind it, as on any stream: pipelined commits are to take
   // effect in the order of their calls.

@@ -281,10 +281,7 @@ bool wait_for_agreement(Runtime& runtime, const AgreementLimits& limits,
   }
 }
 
-void end_run(const Plan& plan, OptionalMethods* reopener, const RunEnd& end) {
-  if (reopener != nullptr && power_use(plan).reopen_permille > 0) {
-    end.calls.methods().upkeep(Upkeep::kReopen, *reopener, end.call_deadline);
-  }
+void end_run(const Plan& plan, const RunEnd& end) {
   end.calls.begin_drain();
   if (compares_final_reads(plan, end.recorder.history())) {
     Agreement(end).reach();
@@ -301,7 +298,7 @@ void end_run(const Plan& plan, OptionalMethods* reopener, const RunEnd& end) {
     }
   }
   end.calls.end_drain();
-  if (plan.records_calls && plan.faults.empty() && end.lag_max == Time::zero()) {
+  if (plan.faults.empty() && end.lag_max == Time::zero()) {
     await_expiry_at_clients(end);
   }
 }

@@ -59,7 +59,7 @@ inline constexpr int kTriesInALimit = 50;
                                       const std::function<bool()>& agree);
 [[nodiscard]] bool wait_for_agreement(const RunEnd& end, const std::function<bool()>& agree);
 
-/// Reopens the store through `reopener`, if there is one and `plan` reopens, and records the drain.
+/// Records the drain.
 ///
 /// With compares_final_reads, it does so once the clients' final reads and the nodes
 /// agree on every topic. Until then it repeats the reads of the topics in dispute, for the declared
@@ -71,6 +71,6 @@ inline constexpr int kTriesInALimit = 50;
 ///
 /// Any other run in which something else has broken is not checked for convergence. It waits only
 /// for writes that would otherwise count as lost.
-void end_run(const Plan& plan, OptionalMethods* reopener, const RunEnd& end);
+void end_run(const Plan& plan, const RunEnd& end);
 
 }  // namespace causalcheck

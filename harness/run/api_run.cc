@@ -107,22 +107,6 @@ void record_opening(const Plan& plan, const OffersApi& api, Recorder& recorder) 
   recorder.add_api_calls({&opening, 1});
 }
 
-std::vector<Invocation> calls_of_older(const Plan& plan) {
-  std::vector<Invocation> calls;
-  if (plan.store != StoreNeed::kUnstated) return calls;
-  for (const ScriptEntry& entry : plan.script) {
-    if (entry.is(Verb::kInvoke)) calls.push_back(entry.invocation);
-  }
-  return calls;
-}
-
-// The release that brought these two fields also brought the long prefix for a store with data.
-RunInfo::SavedPrefix saved_prefix_of(const Plan& plan) {
-  using enum RunInfo::SavedPrefix;
-  if (!plan.may_have_short_prefix) return kLong;
-  return plan.simulation_rules > 1 || plan.keeps_page_cache ? kShortWithoutData : kShort;
-}
-
 void note_withheld_calls(const Plan& plan, const History& history, Report& report) {
   if (history.api_calls.empty() || report.cut_off || report.verdict == Verdict::kBreaks) return;
   const StoreAccess access = StoreAccess::recorded_in(offer_in(history));
@@ -142,12 +126,6 @@ void note_withheld_calls(const Plan& plan, const History& history, Report& repor
   }
   if (plan.store == StoreNeed::kDisposable) {
     cut_off_by("the plan was made for a disposable store; " + access.remedy(), report);
-  } else if (access.has_other_keys) {
-    cut_off_by(
-        "the plan ran with a longer prefix on its keys than it was saved with, since the store may "
-        "hold data of others, and its failure may need the shorter keys; replay it on an empty "
-        "store, or add \"long_prefix\": true to the plan to accept the longer ones",
-        report);
   }
 }
 

@@ -24,11 +24,7 @@ struct AgreementLimits;
 /// Records ApiVerb::kOpen, after the backend was reset with the options of `plan`.
 void record_opening(const Plan& plan, const OffersApi& api, Recorder& recorder);
 
-/// For RunInfo::calls_of_older_plan.
-[[nodiscard]] std::vector<Invocation> calls_of_older(const Plan& plan);
-[[nodiscard]] RunInfo::SavedPrefix saved_prefix_of(const Plan& plan);
-/// Cuts off the `report` of a run whose `plan` needs a disposable store and got another, or was
-/// saved with other keys.
+/// Cuts off the `report` of a run whose `plan` needs a disposable store and got another.
 void note_withheld_calls(const Plan& plan, const History& history, Report& report);
 
 /// Runs the script in a few requests. A drawn script ends early on a slow store, or at a call that

@@ -106,20 +106,6 @@ class BackendCalls {
                                       const ClientCall& made, Time until,
                                       Runtime* runtime = nullptr);
 
-  // `perform` for one kind of call each, for programs written against earlier releases.
-  [[nodiscard]] Result<Ack> commit(Session& session, SessionPowers powers, const std::string& topic,
-                                   const WriteCall& call, Time until, Runtime* runtime = nullptr);
-  [[nodiscard]] Result<std::optional<Entry>> poll(Session& session, const std::string& topic,
-                                                  OperationIndex operation, Time until);
-  [[nodiscard]] Result<std::vector<std::optional<Entry>>> poll_all(
-      SessionPowers powers, const std::vector<std::string_view>& topics, const ReadCalls& calls,
-      Time until, Via via = Via::kPlain);
-  [[nodiscard]] Result<std::vector<StepAnswer>> transact(SessionPowers powers,
-                                                         const std::vector<std::string>& topics,
-                                                         const TransactionCall& call, Time until);
-  [[nodiscard]] Result<std::vector<Delivered>> receive(Session& session, OperationIndex operation,
-                                                       Time until);
-
   [[nodiscard]] Result<std::unique_ptr<Session>> open(const ClientInfo& client, Runtime& runtime,
                                                       const std::optional<ResumeToken>& resume,
                                                       Time until) {

@@ -62,7 +62,7 @@ Result<Reply> MethodCalls::send(const Call& call, const SessionPowers& powers, T
 Result<Reply> MethodCalls::perform(ClientCall& made, SessionPowers powers, Time limit) {
   const Verb verb = made.call.verb;
   if (verb == Verb::kSubscribe) unsubscribe(made.client);
-  Result<Reply> reply = take_turn(made, powers, limit, recorder_);
+  Result<Reply> reply = take_turn(made, powers, limit);
   if (verb != Verb::kSubscribe || reply.has_error() || recorder_ == nullptr) return reply;
   Subscription& subscription = subscriptions_[made.client];
   subscription.since = static_cast<OperationIndex>(recorder_->history().operations.size());
@@ -71,47 +71,28 @@ Result<Reply> MethodCalls::perform(ClientCall& made, SessionPowers powers, Time 
   return reply;
 }
 
-Result<Reply> MethodCalls::take_turn(ClientCall& made, const SessionPowers& powers, Time limit,
-                                     Recorder* recorder) {
+Result<Reply> MethodCalls::take_turn(ClientCall& made, const SessionPowers& powers, Time limit) {
   const Verb verb = made.call.verb;
   bool is_other = false;
   bool& is_busy = verb == Verb::kMaintain ? maintaining_
                   : verb == Verb::kReopen ? reopening_
                                           : is_other;
   if (std::exchange(is_busy, true)) return Reply{};
-  if (recorder != nullptr) recorder->begin_call(made);
+  if (recorder_ != nullptr) recorder_->begin_call(made);
   if (verb == Verb::kMaintain) enter();
   while (verb == Verb::kReopen && open_ > 0) wait("open calls to end, to reopen the store");
-  if (faults_ != nullptr && faults_->reaches(verb)) faults_->calls_at(made.start);
+  if (faults_ != nullptr) faults_->calls_at(made.start);
   Result<Reply> reply = send(made.call, powers, limit);
   if (verb == Verb::kMaintain) leave();
   is_busy = false;
   if (verb == Verb::kReopen) wake_all();
-  if (recorder == nullptr) return reply;
-  recorder->complete_call(made, reply);
+  if (recorder_ == nullptr) return reply;
+  recorder_->complete_call(made, reply);
   if (reply.has_value() || has_faults_) return reply;
   const ErrorCode code = reply.error().code;
   const bool is_refused = row_of(verb).may_conflict && code == ErrorCode::kRejected;
-  if (!is_refused && code != ErrorCode::kDeadline) recorder->note_unexplained(made.start);
+  if (!is_refused && code != ErrorCode::kDeadline) recorder_->note_unexplained(made.start);
   return reply;
-}
-
-void MethodCalls::upkeep(Upkeep what, OptionalMethods& session, Time limit) {
-  const SessionPowers powers{.methods = &session};
-  ClientCall made{.call = {what == Upkeep::kReopen ? Verb::kReopen : Verb::kMaintain}};
-  if (what == Upkeep::kNone || !powers.offers(made.call.verb)) return;
-  static_cast<void>(take_turn(made, powers, limit, nullptr));
-}
-
-void MethodCalls::subscribe(ClientId client, OptionalMethods& session,
-                            const std::vector<std::string>& topics, const History& history,
-                            Time limit) {
-  unsubscribe(client);
-  std::vector<std::string_view> names(topics.begin(), topics.end());
-  names.resize(std::min(names.size(), kSubscribedTopicsMax));
-  if (send(read_call(Verb::kSubscribe, names), {.methods = &session}, limit).has_error()) return;
-  subscriptions_[client] = {static_cast<OperationIndex>(history.operations.size()),
-                            static_cast<std::uint32_t>(names.size())};
 }
 
 Result<Notified> MethodCalls::notified(OptionalMethods& session, const std::string& topic,
@@ -122,15 +103,6 @@ Result<Notified> MethodCalls::notified(OptionalMethods& session, const std::stri
   drop_expired(last->entry);
   std::erase_if(last->earlier, [this](const Entry& entry) { return is_expired(entry); });
   return last;
-}
-
-Result<Ack> MethodCalls::commit_expiring(OptionalMethods& session, Message message, Via via,
-                                         Runtime& runtime, Time until) {
-  if (via == Via::kLongExpiry) return session.commit_expiring(message, kLongTtl, until);
-  Result<Ack> answer =
-      session.commit_expiring({message.topic, kExpiredPayload, false}, kShortTtl, until);
-  if (via == Via::kAwaitedExpiry) runtime.sleep_until(runtime.now() + kShortTtl + kShortTtl / 2);
-  return answer;
 }
 
 bool MethodCalls::is_expired(const Entry& entry) const {

@@ -55,11 +55,6 @@ class MethodCalls {
   [[nodiscard]] Result<Reply> perform(ClientCall& made, SessionPowers powers, Time limit);
   void unsubscribe(ClientId client) { subscriptions_.erase(client); }
 
-  /// `perform` without recording, for programs written against earlier releases.
-  void upkeep(Upkeep what, OptionalMethods& session, Time limit);
-  /// Likewise, subscribes a new session of `client` to the first few of `topics`.
-  void subscribe(ClientId client, OptionalMethods& session, const std::vector<std::string>& topics,
-                 const History& history, Time limit);
   [[nodiscard]] const std::map<ClientId, Subscription>& subscriptions() const {
     return subscriptions_;
   }
@@ -68,9 +63,6 @@ class MethodCalls {
 
   /// The run is about to write a value that stands for a delete.
   void expect_expired_values() { has_expired_values_ = true; }
-  /// Writes `message` with the expiry of `via`. For programs written against earlier releases.
-  [[nodiscard]] static Result<Ack> commit_expiring(OptionalMethods& session, Message message,
-                                                   Via via, Runtime& runtime, Time until);
   [[nodiscard]] bool is_expired(const Entry& entry) const;
   /// A value that stands for a delete counts as nothing, however long it can still be read.
   void drop_expired(std::optional<Entry>& entry) const {
@@ -83,8 +75,7 @@ class MethodCalls {
  private:
   void wait(const char* what);
   void wake_all();
-  [[nodiscard]] Result<Reply> take_turn(ClientCall& made, const SessionPowers& powers, Time limit,
-                                        Recorder* recorder);
+  [[nodiscard]] Result<Reply> take_turn(ClientCall& made, const SessionPowers& powers, Time limit);
   [[nodiscard]] Result<Reply> send(const Call& call, const SessionPowers& powers, Time limit);
 
   Scheduler& scheduler_;

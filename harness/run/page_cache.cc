@@ -24,7 +24,6 @@ bool may_show_data(const ScriptEntry& entry) {
 }  // namespace
 
 bool can_keep_page_cache(const Plan& plan, const OffersApi* api, const Declaration& declared) {
-  if (plan.choices && !plan.keeps_page_cache) return false;
   if (!faults_of(plan.faults).contains(FaultKind::kPowerLoss)) return false;
   const model::Contract contract = model::contract_of(
       api != nullptr && is_of_api(plan.script) ? offer_of_last_run(*api) : TableOffer(), declared);

@@ -42,8 +42,6 @@ class ScriptMaker {
       const std::uint32_t session_before = std::exchange(sessions_[first.client], first.session);
       entry.reconnects = session_before != 0 && session_before < first.session;
       sessions_[first.client] = std::max(session_before, first.session);
-      if (!plan_.records_calls)
-        add_implied_calls(entry, planned, first.message, session_before == 0);
       script_.push_back(std::move(entry));
     }
     for (const Leave& leave : history_.leaves) {
@@ -72,7 +70,6 @@ class ScriptMaker {
       if (before != nullptr && std::exchange(entry.reconnects, false)) before->reconnects = true;
       before = entry.is(Verb::kSubscribe) ? &entry : nullptr;
     }
-    if (!plan_.records_calls && power_use(plan_).reopen_permille > 0) add_final_reopening();
     for (const std::string& topic : topics_) {
       script_.push_back({.kind = ScriptEntry::Kind::kFinalRead, .steps = {{.key = topic}}});
     }
@@ -143,41 +140,9 @@ class ScriptMaker {
     }
   }
 
-  void add_implied_calls(ScriptEntry& next, const PlannedCall& planned, MessageId written,
-                         bool is_first) {
-    const auto add = [&](Verb verb) -> ScriptEntry& {
-      return script_.emplace_back(ScriptEntry{.verb = verb,
-                                              .client = next.client,
-                                              .reconnects = std::exchange(next.reconnects, false),
-                                              .start = next.start - 1,
-                                              .end = next.start - 1});
-    };
-    if ((is_first || next.reconnects) && use_.subscribes > 0) {
-      add_subscribed_keys(add(Verb::kSubscribe));
-    }
-    if (planned.variant.before == Upkeep::kReopen) add(Verb::kReopen);
-    if (planned.variant.before != Upkeep::kMaintain || next.is_unanswered) return;
-    // Maintenance ran beside the calls of other clients, until the write was sent.
-    Position sent = next.end;
-    for (const Operation& o : history_.operations) {
-      if (o.message == written && o.end != kNever) sent = std::min(sent, 2 * o.end);
-    }
-    add(Verb::kMaintain).end = sent - 1;
-    next.start = sent - 1;
-  }
-
-  void add_final_reopening() {
-    const std::vector<bool> is_live = live_clients(history_);
-    for (const auto& [client, session] : sessions_) {
-      if (!is_live[client]) continue;
-      return script_.push_back({.verb = Verb::kReopen, .client = history_.clients[client]});
-    }
-  }
-
   const Plan& plan_;
   const History& history_;
   const std::vector<std::string>& topics_;
-  const PowerUse use_ = power_use(plan_);
   std::multimap<Position, const Operation*> writes_{};  // by their ends
   std::map<ClientId, std::uint32_t> sessions_{};        // the latest of each client
   CallScript script_{};
@@ -190,7 +155,7 @@ CallScript script_of_run(const Plan& plan, const History& history,
   ScriptMaker maker(plan, history, topics);
   maker.add_operations();
   for (const RecordedCall& call : history.calls) {
-    if (plan.records_calls && !has_operations(call)) maker.add_other(call);
+    if (!has_operations(call)) maker.add_other(call);
   }
   return std::move(maker).finish();
 }

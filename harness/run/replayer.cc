@@ -340,7 +340,7 @@ void Replayer::make_other_call(Client& client, const Act& act) {
     const Result<Reply> reply = perform_other(client, act, made);
     if (points_ != nullptr) points_->after_call(entry);
     has_spun_ = has_spun_ || (reply.has_error() && reply.error().code == ErrorCode::kDeadline &&
-                              simulation_ != nullptr && !has_older_simulation(*plan_) &&
+                              simulation_ != nullptr &&
                               simulation_->work().steps - steps_before >= kStepsOfASpin);
     if (reply.has_value() && reply->invoked != nullptr && !reply->invoked->is_unknown())
       calls_.note_progress();
@@ -417,7 +417,6 @@ void Replayer::hold_back(Client& client, const Act& act) {
 void Replayer::aim(const Act& act) {
   if (simulation_ == nullptr || plan_->script.empty()) return;
   const ScriptEntry& entry = *act.entry;
-  if (!entry.hold && has_older_simulation(*plan_)) return;
   if (entry.hold) held_ = &act;
   simulation_->aim(&entry, places_[act.begins].is_firm);
 }
@@ -575,10 +574,9 @@ void Replayer::drain() {
   const auto reader_of = [this](ClientId id) {
     return FinalReader{clients_[id].session.get(), clients_[id].runtime};
   };
-  end_run(*plan_, nullptr,
-          {calls_, recorder_, runtime, topics_, nodes_, times_.call_deadline, declared_.lag_max,
-           reader_of, &final_reads_,
-           simulation_ == nullptr ? Time::zero() : patience_in_simulation(*plan_)});
+  end_run(*plan_, {calls_, recorder_, runtime, topics_, nodes_, times_.call_deadline,
+                   declared_.lag_max, reader_of, &final_reads_,
+                   simulation_ == nullptr ? Time::zero() : patience_in_simulation(*plan_)});
   // Only a campaign tells limits of the store from its errors.
   for (const BackendCalls::RefusedWrite& write : calls_.take_refused_writes()) {
     calls_.count_error(write);

@@ -53,9 +53,6 @@ Plan with_calls(const LastRun& run, Plan plan, bool with_draws) {
   if (plan.choices) return plan;
   const PowerUse use = power_use(plan);
   plan.choices = run.consumed;
-  plan.interrupts_calls = run.faults != nullptr && run.faults->interrupts_calls();
-  if (run.is_simulated) plan.simulation_rules = kSimulationRules;
-  plan.keeps_page_cache = run.in_folder && faults_of(plan.faults).contains(FaultKind::kPowerLoss);
   if (!plan.script.empty()) return plan;
   Workload& workload = plan.workload;
   if (run.could.write_conditionally) workload.conditional_permille = use.conditional_permille;
@@ -74,7 +71,7 @@ Plan with_calls(const LastRun& run, Plan plan, bool with_draws) {
 
 Plan LastRun::explicit_plan(const Plan& plan) const {
   if (remote != nullptr) return plan;
-  if (on_threads && plan.records_calls) return script_plan(plan);
+  if (on_threads) return script_plan(plan);
   return with_calls(*this, plan, threads != nullptr);
 }
 
@@ -113,7 +110,6 @@ HistoryFile LastRun::history_file(const Plan& plan) const {
   HistoryFile file;
   file.header = header_of_run(explicit_plan(plan));
   file.history = history;
-  if (!plan.records_calls) file.history.calls.clear();
   if (recorder != nullptr) file.other_lines = recorder->hold_lines();
   if (remote != nullptr) file.other_lines = remote->other_lines;
   return file;

@@ -24,7 +24,6 @@ struct LastRun {
   const Cascade::Could& could;
   bool on_threads = false;
   bool in_folder = false;
-  bool is_simulated = false;
   const RemoteRun* remote = nullptr;  // if set, only `history` is valid beside it
 
   [[nodiscard]] Plan explicit_plan(const Plan& plan) const;

@@ -27,15 +27,9 @@ inline constexpr std::chrono::milliseconds kLongTtl = std::chrono::hours(1);
 /// What a put with kShortTtl writes. A read that still finds it counts as one that finds nothing.
 inline constexpr std::string_view kExpiredPayload = "causalcheck: a value past its expiry";
 
-/// What a client does to the store just before a write, in a plan without `records_calls`.
-enum class Upkeep : std::uint8_t { kNone, kMaintain, kReopen };
-/// By Upkeep, as plan files have them.
-inline constexpr std::array<std::string_view, 3> kUpkeepNames{"none", "maintain", "reopen"};
-
 /// How a call uses the optional methods of a store. The history shows an ordinary read or write.
 struct CallVariant {
   Via via = Via::kPlain;
-  Upkeep before = Upkeep::kNone;
   bool operator==(const CallVariant&) const = default;
 };
 

@@ -65,8 +65,6 @@ class Simulated {
 
   /// Before the reset of each run: the seed of the program's random numbers.
   virtual void prepare(std::uint64_t seed) = 0;
-  /// Likewise: Plan::simulation_rules, as the run follows them.
-  virtual void follow_rules(std::uint32_t /*version*/) {}
   /// After the reset, once the scheduler has begun. `faults` may be null. Both outlive `detach`.
   virtual void attach(DeterministicScheduler& scheduler, FaultInjector* faults) = 0;
   /// When all fibers have ended.

@@ -5,7 +5,7 @@ const {Readable} = require('node:stream');
 const library = require('./causalcheck.js');
 const {plainRequest, wholeResponse} = require('./simulation-fetch.js');
 const {Addresses, parsed, operationOf, unimplemented, invalid, hasWrongDigest} = require('./simulation-requests.js');
-const {throughGates, callSite, shown, warn, drawn, hasOlderRules, faults} = require('./simulation-steps.js');
+const {throughGates, callSite, shown, warn, drawn, faults} = require('./simulation-steps.js');
 const {trueTime} = require('./simulation-world.js');
 
 /** @typedef {import('./simulation').S3Response} Response */
@@ -662,7 +662,7 @@ class SimulatedS3 {
   fetch = async (/** @type {any} */ input, /** @type {any} */ init) => {
     const {Request, Response, ReadableStream} = /** @type {any} */ (globalThis);
     const where = callSite();
-    let sent = hasOlderRules() ? undefined : plainRequest(input, init);
+    let sent = plainRequest(input, init);
     if (!sent) {
       const request = input instanceof Request && !init ? input : new Request(input, init);
       const body = request.body ? Buffer.from(await request.arrayBuffer()) : undefined;
@@ -670,9 +670,8 @@ class SimulatedS3 {
     }
     const error = (/** @type {string} */ fault) => new TypeError('fetch failed', {cause: socketError(fault)});
     const request = sent, response = await abortable(() => this.#send(parsed(request), where, error), sent.signal);
-    if (!response.isCut && !hasOlderRules()) return wholeResponse(response);
-    if (response.body.length === 0 && response.isCut) throw error('truncate');
-    if (!response.isCut) return new Response(response.body.length === 0 ? null : response.body, response);
+    if (!response.isCut) return wholeResponse(response);
+    if (response.body.length === 0) throw error('truncate');
     const parts = bodyOf(response, () => new TypeError('terminated', {cause: socketError('truncate')}));
     const pull = async (/** @type {any} */ controller) => controller.enqueue((await parts.next()).value);
     return new Response(new ReadableStream({pull}), response);

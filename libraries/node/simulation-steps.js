@@ -40,8 +40,6 @@ const state = {
   tracing: false,
   /** The seed of a run in which simulated services vary. */
   variation: '',
-  /** Of the run's plan. A saved one may depend on the order in which promises settled under its rules. */
-  rules: 1,
   /** Outside a run, so many storage calls may still pass without a gate. */
   freePasses: 100 * FREE_PASSES,
   /** @type {Map<number, (opening: Opening) => void>} */
@@ -77,8 +75,6 @@ const warn = (text) => void (state.report.warnings ??= []).push(text);
 function drawn(name, choices) {
   return choices[state.variation ? createHash('md5').update(`${state.variation} ${name}`).digest().readUInt32BE() % choices.length : 0];
 }
-
-const hasOlderRules = () => state.rules < 2;
 
 /** @param {unknown} value */
 function shown(value) {
@@ -431,8 +427,8 @@ class Runs {
     if (closed?.status === 'rejected') warn(`close failed at the end of a run: ${closed.reason}`);
   }
 
-  /** @param {{seed: string, trace: boolean, vary?: boolean, rules?: number}} line */
-  *#reset({seed, trace, vary, rules = 1}) {
+  /** @param {{seed: string, trace: boolean, vary?: boolean}} line */
+  *#reset({seed, trace, vary}) {
     yield* this.#endRun();
     resetWorld(seed);
     const report = {gates: [], warnings: state.report.warnings, crash: state.crashAtStart || undefined};
@@ -440,7 +436,6 @@ class Runs {
     state.lives.clear();
     state.hasDeadClient = false;
     state.variation = vary ? seed : '';
-    state.rules = rules;
     Object.assign(state, {gates: new Map(), lastGate: 0, effects: 0, requests: 0, freePasses: 0, tracing: trace, responses: '', report});
   }
 
@@ -527,4 +522,4 @@ function serveInLockStep(makeAdapter, isolated, link = {input: 0, output: 1, end
   });
 }
 
-module.exports = {serveInLockStep, throughGates, callSite, shown, warn, drawn, hasOlderRules, faults: state.faults};
+module.exports = {serveInLockStep, throughGates, callSite, shown, warn, drawn, faults: state.faults};

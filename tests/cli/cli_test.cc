@@ -67,7 +67,7 @@ TEST_F(Program, KeepsACorpusOfWhatFailed) {
   const Ran changed = run("fuzz planted:stale-follower --seed 7 --runs 1 --events 1 --corpus kept");
   EXPECT_EQ(changed.exit_code, 2) << changed.output;
   EXPECT_THAT(changed.output, HasSubstr("1 not replayed"));
-  EXPECT_THAT(changed.output, HasSubstr("saved by another version"));
+  EXPECT_THAT(changed.output, HasSubstr("it was changed"));
 
   // Nor does one that has no such plan to hold against it.
   write("odd/entry.json", "{}");

@@ -16,7 +16,7 @@ class AimedKills(VirtualTimeTest):
 
     def replay(self, bug: str, kind: str, aim: dict[str, object], code: int, **members: object) -> str:
         fault = {"kind": kind, "target": "all", "length_ms": 10, "recovery_ms": 10, "in_sequence": True, "aim": aim}
-        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": self.table(**members),
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "backend": self.table(**members),
                                             "faults": [kind], "long_fault": fault, "script": SCRIPT}))
         return self.sh(f"TOY={bug} causalcheck replay plan.json --times 1", code)
 

@@ -55,7 +55,7 @@ class Network(ClusterTest):
         self.write("heard", "")
         self.env["CAUSALCHECK_WRITABLE"] = f"{self.folder}/heard:{self.folder}/gaps"
         toy = self.toy(nodes=nodes, init=f"until [ $(wc -l <heard) = {nodes * (nodes - 1)} ]; do sleep 0.02; done")
-        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": toy,
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "backend": toy,
                                             "events": 30, "faults": ["partition"], "long_fault": fault}))
         self.write("gaps", "")
         self.sh("causalcheck replay plan.json --times 1", GAPS="gaps")

@@ -68,5 +68,5 @@ class Sites(VirtualTimeTest):
     def test_an_aim_needs_a_known_phase_and_a_call(self):
         for aim in {"phase": "serving"}, {"phase": "lunch", "call": "write of log"}:
             fault = {"kind": "crash", "target": "all", "aim": aim}
-            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": self.engine(), "long_fault": fault}))
+            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "backend": self.engine(), "long_fault": fault}))
             self.assertIn("both a phase and a call", self.sh("causalcheck replay plan.json", 3))

@@ -58,7 +58,7 @@ class OutsideEnds(ClusterTest):
         self.write("node.py", NODE)
         echo = {"invoke": "operation.echo", "args": ["first"]}
         middle = {"network": "crash", "to": [0]} if where == "restart" else echo | {"args": ["last"]}
-        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "script": [echo, middle, echo],
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "script": [echo, middle, echo],
                                             "backend": f"maelstrom:python3 -S node.py {where}?workload=echo&nodes=1"}))
         return self.sh("ulimit -c 0; causalcheck replay plan.json --times 1", code, END=end)
 
@@ -88,7 +88,7 @@ class OutsideEnds(ClusterTest):
         fault = {"kind": "crash", "target": "leader", "after_events": 6, "length_ms": 50, "recovery_ms": 100}
         for end, code in ("exit 3", 1), ("kill -KILL $$", 2):
             toy = self.toy(nodes=2, start=f"if [ -e {{data}}/ran ]; then {end}; fi; touch {{data}}/ran; " + TOY["start"])
-            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": toy, "events": 30,
+            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "backend": toy, "events": 30,
                                                 "faults": ["crash"], "long_fault": fault}))
             self.sh("causalcheck replay plan.json --times 1 --call-timeout 1s --stall-timeout 2s", code)
 

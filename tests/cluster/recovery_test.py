@@ -12,7 +12,7 @@ from tests.cluster.toy import QUICK, TOY, ClusterTest
 class Recovery(ClusterTest):
     def plan(self, backend: str, length_ms: int = 200) -> None:
         fault = {"kind": "crash", "target": "leader", "after_events": 6, "length_ms": length_ms, "recovery_ms": 100}
-        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": backend, "events": 30,
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "backend": backend, "events": 30,
                                             "faults": ["crash"], "long_fault": fault}))
 
     def test_who_is_blamed(self) -> None:

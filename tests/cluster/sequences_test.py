@@ -51,7 +51,7 @@ class Members(ClusterTest):
         toy = self.toy(leave="echo {name} leaves >>steps; touch {data}/old", join="echo {name} joins with $(ls {data}) >>steps",
                        setup="touch {data}/set-up")
         fault = {"kind": "membership", "target": "follower", "length_ms": 10, "recovery_ms": 10, "in_sequence": True}
-        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": toy, "events": 30,
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "backend": toy, "events": 30,
                                             "faults": ["membership"], "long_fault": fault}))
         self.sh("causalcheck replay plan.json --times 1")
         self.assertEqual(self.read("steps"), "n2 leaves\nn2 joins with set-up\n")

@@ -66,7 +66,7 @@ class Faults(ServerTest):
     def test_nodes_are_shut_down_one_after_another(self) -> None:
         toy = self.table(nodes=3, start="trap 'echo {name} down >>steps' TERM; echo {name} up >>steps; " + TOY["start"] + " & wait")
         fault = {"kind": "shutdown", "target": "all", "length_ms": 10, "recovery_ms": 10, "in_sequence": True}
-        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": toy, "faults": ["shutdown"], "long_fault": fault,
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "backend": toy, "faults": ["shutdown"], "long_fault": fault,
                                             "script": [{"invoke": "put", "args": ["a", "v1"]}, {"invoke": "get", "args": ["a"]}]}))
         self.sh("causalcheck replay plan.json --times 1")
         # The probe has started and stopped the three nodes once before.

@@ -39,7 +39,7 @@ class Language(ProgramTest):
         return self.result(f"fuzz {shlex.quote(self.backend(bug))} --seed 1 --jobs 1 --claim linearizable {flags}", code)
 
     def replay(self, bug, script, code, flags=""):
-        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": self.backend(bug), "script": script}))
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "backend": self.backend(bug), "script": script}))
         return self.sh(f"causalcheck replay plan.json {flags}", code)
 
 

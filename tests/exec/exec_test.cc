@@ -9,6 +9,7 @@
 #include "adapters/adapters.h"
 #include "adapters/hosts/exec/exec_channel.h"
 #include "adapters/hosts/exec/exec_protocol.h"
+#include "harness/run/record/call_session.h"
 #include "harness/run/run.h"
 #include "harness/support/files/temporary_folder.h"
 #include "tests/exec/fuzz_exec.h"
@@ -487,12 +488,12 @@ TEST(ExecStart, AFileThatIsNotThereIsNamedWithTheFolder) {
 
 TEST(ExecProtocol, KeepsAwkwardPayloads) {
   const ExecCall call{7, 3, 1000};
-  EXPECT_EQ(commit_line(call, {"t\"0", "a\nb", false}),
+  EXPECT_EQ(call_line(call, write_call(Verb::kPut, {"t\"0", "a\nb", false})),
             "{\"id\":7,\"session\":3,\"deadline_ms\":1000,\"op\":\"commit\",\"topic\":\"t\\\"0\","
             "\"payload\":\"a\\nb\",\"delete\":false}\n");
   for (const std::string& bytes :
        {std::string("\xFF"), std::string("\xFF\x00x", 3), std::string("\x80\x81\x82\x83")}) {
-    const std::string line = commit_line(call, {"t0", bytes, true});
+    const std::string line = call_line(call, write_call(Verb::kPut, {"t0", bytes, true}));
     const std::size_t at = line.find("{\"base64\"");
     ASSERT_NE(at, std::string::npos) << line;
     const std::string payload = line.substr(at, line.find('}', at) + 1 - at);

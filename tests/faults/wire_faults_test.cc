@@ -93,7 +93,7 @@ TEST(WireFaults, OfOneRequestAreRecordedWhereTheyTookEffect) {
 
 TEST(WireFaults, ThatMeetNoByteLeaveTheConnectionsAlone) {
   const Attempt<LoadedPlan> loaded = parse_plan(R"({
-    "format": "causalcheck-plan", "version": 1, "backend": "tcp", "script": [
+    "format": "causalcheck-plan", "version": 2, "backend": "tcp", "script": [
       {"call": "put", "key": "k1"},
       {"call": "get", "key": "k2", "faults": [{"inject": "drop-answer"}]},
       {"call": "put", "key": "k1"}]})");

@@ -364,23 +364,15 @@ TEST_F(Disk, BeginsTheZerosOfAnAppendOnlyAtASectorOrBetweenTwoWrites) {
     for (const std::size_t bytes : {200U, 500U})
       std::ofstream("f", std::ios::app) << std::string(bytes, 'n');
   };
-  const auto outcomes = [&](bool zeroes_any_byte) {
-    std::set<std::string> all;
-    for (std::uint32_t seed = 0; seed < 24; ++seed) {
-      begin_with(std::string(100, 'o'));
-      EXPECT_TRUE(child_succeeds(children_.start(append)));
-      const PowerCut cut{.data = PowerCut::Data::kCutShort,
-                         .seed = seed,
-                         .zeroes_tails = true,
-                         .zeroes_any_byte = zeroes_any_byte};
-      EXPECT_TRUE(folder().lose_power(cut).has_value());
-      all.insert(folder_text(folder().path()));
-    }
-    return all;
-  };
-  EXPECT_EQ(outcomes(false),
-            (std::set<std::string>{"f=o*100_*700", "f=o*100n*200_*500", "f=o*100n*412_*288"}));
-  EXPECT_GT(outcomes(true).size(), 3U);
+  std::set<std::string> all;
+  for (std::uint32_t seed = 0; seed < 24; ++seed) {
+    begin_with(std::string(100, 'o'));
+    EXPECT_TRUE(child_succeeds(children_.start(append)));
+    const PowerCut cut{.data = PowerCut::Data::kCutShort, .seed = seed, .zeroes_tails = true};
+    EXPECT_TRUE(folder().lose_power(cut).has_value());
+    all.insert(folder_text(folder().path()));
+  }
+  EXPECT_EQ(all, (std::set<std::string>{"f=o*100_*700", "f=o*100n*200_*500", "f=o*100n*412_*288"}));
 }
 
 TEST_F(Disk, TakesOnlyAFileThatIsReallyOldForDurable) {

@@ -30,8 +30,6 @@ class PageCache(SegmentsTest):
         self.assertRegex(replay(1), r"(?s)crash.*power-loss")
         replay(0, "unsynced-recovery", "")
         replay(0, claim="")
-        # A plan of an earlier release lacks the mark.
-        replay(0, '"keeps_page_cache": true', '"keeps_page_cache": false')
 
     def test_an_acknowledged_write_needs_what_the_recovery_found(self):
         flags = f"{CUTS} --events 10 --file-system posix"

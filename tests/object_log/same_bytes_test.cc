@@ -7,12 +7,11 @@
 namespace causalcheck {
 namespace {
 
-std::string digest_of_runs(const PlanOptions& options, bool records_calls = false) {
+std::string digest_of_runs(const PlanOptions& options) {
   Runner runner(make_memory_backend(parse_backend_url(options.backend).value()).value());
   std::string all;
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    Plan plan = draw_plan(options, seed);
-    plan.records_calls = records_calls;
+    const Plan plan = draw_plan(options, seed);
     EXPECT_FALSE(runner.run(plan).failure);
     all += to_jsonl(runner.history_file(plan));
   }
@@ -20,21 +19,17 @@ std::string digest_of_runs(const PlanOptions& options, bool records_calls = fals
 }
 
 TEST(SameBytes, OfPlainSeeds) {
-  EXPECT_EQ(digest_of_runs({.backend = "memory"}), "fa993540d35c4f8d");
-  EXPECT_EQ(digest_of_runs({.backend = "memory?reads=feed", .topics = 3}), "6aa95f0ad64388eb");
+  EXPECT_EQ(digest_of_runs({.backend = "memory"}), "be6b0937334b320d");
+  EXPECT_EQ(digest_of_runs({.backend = "memory?reads=feed", .topics = 3}), "3a135ed5d4ae8330");
   EXPECT_EQ(digest_of_runs({.backend = "memory", .clients = 12, .pipeline = 3}),
-            "d72ce745a4ba7c8a");
-}
-
-TEST(SameBytes, WithTheirCalls) {
-  EXPECT_EQ(digest_of_runs({.backend = "memory"}, true), "a64e1bc78acb5457");
+            "417cffc24d267036");
 }
 
 TEST(SameBytes, OfSeedsWithAStrategy) {
   EXPECT_EQ(digest_of_runs({.backend = "memory", .strategy = StrategyKind::kSwarm}),
-            "31f0684dbfbe0873");
+            "c01e0ddbe6eac6fe");
   EXPECT_EQ(digest_of_runs({.backend = "memory", .strategy = StrategyKind::kRarePaths}),
-            "1f354374631965f7");
+            "4e3f507d9bb8bd79");
 }
 
 }  // namespace

@@ -64,17 +64,15 @@ TEST(PlanFile, ComesBackAsItWentOut) {
   EXPECT_EQ(loaded->plan, full_plan());
 }
 
-TEST(PlanFile, KeepsTheRuleForZerosThatAPowerLossWasRecordedWith) {
-  Plan plan = full_plan();
-  plan.faults = {"power-loss"};
-  for (const bool is_of_earlier_release : {false, true}) {
-    plan.zeroes_any_byte = is_of_earlier_release;
-    const std::string text = plan_to_json(plan);
-    EXPECT_EQ(text.find("atomic_sectors") == std::string::npos, is_of_earlier_release);
-    const auto loaded = parse_plan(text);
-    ASSERT_TRUE(loaded.has_value()) << loaded.error().text;
-    EXPECT_EQ(loaded->plan, plan);
-  }
+TEST(PlanFile, UpgradesVersionOneAndNamesWhatItGoesWithout) {
+  const auto loaded = parse_plan(R"({"format":"causalcheck-plan","version":1,"choices":[1],
+      "faults":["power-loss"],"records_calls":true,"keeps_page_cache":true,"simulation_rules":2})");
+  ASSERT_TRUE(loaded.has_value()) << loaded.error().text;
+  EXPECT_EQ(loaded->upgrade,
+            "the plan was upgraded from version 1, so its run may differ; it goes without zeros "
+            "that begin inside a sector");
+  EXPECT_EQ(parse_plan(plan_to_json(loaded->plan)).value().upgrade, "");
+  EXPECT_FALSE(parse_plan(R"({"format":"causalcheck-plan","version":2,"records_calls":true})"));
 }
 
 TEST(PlanFile, TellsNoChoicesFromAnEmptyList) {
@@ -145,7 +143,7 @@ TEST(PlanFile, SaysWhenItWasChangedAfterItWasSaved) {
 
 TEST(PlanFile, MayBeWrittenByAPerson) {
   const auto loaded =
-      parse_plan(R"({"format":"causalcheck-plan","version":1,"backend":"memory","seed":7})");
+      parse_plan(R"({"format":"causalcheck-plan","version":2,"backend":"memory","seed":7})");
   ASSERT_TRUE(loaded.has_value()) << loaded.error().text;
   EXPECT_TRUE(loaded->as_saved());
   EXPECT_EQ(loaded->plan.clients, 3U);
@@ -180,8 +178,8 @@ TEST(PlanFile, RefusesWhatDoesNotFitByName) {
   EXPECT_EQ(problem_of(with(text, "\"delay\"", "7")), "\"faults[0]\" must be a string, found 7");
   EXPECT_EQ(problem_of(with(text, "causalcheck-plan", "causalcheck-history")),
             "\"format\" must be \"causalcheck-plan\", found \"causalcheck-history\"");
-  EXPECT_EQ(problem_of(with(text, "\"version\": 1", "\"version\": 2")),
-            "\"version\" must be 1, the only one this program reads, found 2");
+  EXPECT_EQ(problem_of(with(text, "\"version\": 2", "\"version\": 3")),
+            "\"version\" must be 1 or 2, which this program reads, found 3");
 }
 
 TEST(PlanFile, RefusesHostileBytes) {

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "harness/run/record/call_session.h"
 #include "tests/toy_registers.h"
 
 namespace causalcheck {
@@ -50,7 +51,10 @@ TEST(BackendCalls, StayWithTheirSessionWhenTheClientRestartsMeanwhile) {
   BackendCalls calls(backend, scheduler);
   calls.begin(nullptr);
 
-  EXPECT_TRUE(calls.poll_all(powers, {"t0", "t1"}, {}, Time::max()).has_value());
+  EXPECT_TRUE(calls
+                  .perform(no_session(), powers, {.call = read_call(Verb::kGetMany, {"t0", "t1"})},
+                           Time::max())
+                  .has_value());
   EXPECT_EQ(old_session.calls, 1);
   EXPECT_EQ(new_session.calls, 0);
 }

@@ -201,7 +201,7 @@ TEST(Search, HasNoVerdictOnWhatItCannotGoThrough) {
   EXPECT_THAT(search_every_interleaving(on_named("memory"), {.kinds = "r"}).error().text,
               HasSubstr("one has to write"));
   EXPECT_THAT(
-      parse_plan(R"({"format":"causalcheck-plan","version":1,"program":"w1"})").error().text,
+      parse_plan(R"({"format":"causalcheck-plan","version":2,"program":"w1"})").error().text,
       HasSubstr("the program needs"));
 }
 

@@ -88,7 +88,7 @@ class Real(SimulationCase):
     def test_a_connection_is_not_kept_after_a_timeout(self):
         self.write("store.py", REAL)
         script = [{"invoke": "put", "args": ["a", "v1"]}, {"invoke": "get", "args": ["a"], "faults": [{"inject": "delay"}]}]
-        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": "exec:python3 store.py", "clients": 1,
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "backend": "exec:python3 store.py", "clients": 1,
                                             "faults": ["delay"], "keeps_connections": True, "script": script[1:] + script}))
         self.assertIn("an earlier call", self.sh("causalcheck replay plan.json", 1, ERROR="ConnectionResetError"))
         self.sh("causalcheck replay plan.json", ERROR="TimeoutError")

@@ -1,7 +1,5 @@
 """What SimulatedS3 draws for each run: a library that overlooks one liberty of S3 breaks, and its control holds."""
 
-import json
-
 from tests.simulation.simulation_case import SimulationCase
 
 SHORT = "--jobs 1 --vary none --topics 5 --events 24 --small-first no --confirm-time 0"
@@ -95,15 +93,6 @@ class S3Variation(SimulationCase):
         self.install_node_library()
         self.write("store.js", NODE)
         self.check("node store.js")
-
-    def test_a_plan_of_an_earlier_release_gets_full_pages(self) -> None:
-        self.write("store.py", PYTHON)
-        found = self.result(f"fuzz 'exec:python3 store.py page' {SHORT} --runs 300 --shrink-time 0 --seed 4", 1)["violations"][0]
-        plan = json.loads(self.read(f"{found['artifact']}/plan.json"))
-        self.write("old.json", json.dumps({name: plan[name] for name in plan.keys() - {"records_calls", "choices", "hash"}}))
-        listings = [step for step in self.result("replay old.json")["steps"] if "GET bucket/?" in step]
-        self.assertTrue(listings)
-        self.assertNotIn("truncated", "".join(listings))
 
     def test_python(self) -> None:
         self.write("store.py", PYTHON)

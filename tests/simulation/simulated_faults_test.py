@@ -1,7 +1,5 @@
 """Long faults of nodes in a simulation, and the faults of a client of SimulatedS3."""
 
-import json
-
 from tests.program import SOURCE, UNTIMED
 from tests.simulation.simulation_case import HERE, SimulationCase
 
@@ -57,13 +55,6 @@ class Python(SimulationCase):
         self.assertIn("clients that die between two requests: all clients share one object", said)
         self.assertIn("add duplicate to --faults", said)
         self.assertIn("it needs a SimulatedS3", self.sh(f"causalcheck fuzz 'exec:{self.NODES}' --faults duplicate 2>&1", 3))
-
-    def test_the_choices_of_an_older_plan_kill_no_client(self):
-        found = self.breaks(f"BUG=torn {self.LEASES}", f"{SHORT} --faults restart-client", small=False)
-        plan = json.loads(self.read(f"{found['artifact']}/plan.json"))
-        del plan["interrupts_calls"]
-        self.write("older.json", json.dumps(plan))
-        self.assertNotIn("the client dies", "".join(self.result("replay older.json")["steps"]))
 
 
 class Node(Python):

@@ -24,7 +24,7 @@ class Scripts(SimulationCase):
         self.install_node_library()
 
     def steps(self, bug, script, code, program=BLOBS, **members):
-        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": f"exec:BUG={bug} {program}",
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "backend": f"exec:BUG={bug} {program}",
                                             "store": "disposable", "script": script, **members}))
         return self.sh("causalcheck replay plan.json --times 1", code)
 
@@ -35,7 +35,6 @@ class Scripts(SimulationCase):
     def test_a_fault_strikes_the_storage_call_that_it_names(self):
         script = [{"invoke": "putIfAbsent", "args": ["a", "v1"], "faults": [{"inject": "drop-answer", "request": 2}]}, GET]
         self.assertRegex(self.expect_bug("own-412", script), r"PUT bucket/index .*\[response lost")
-        self.assertNotIn("response lost", self.steps("own-412", script, 0, choices=[]), "the plan of an earlier release")
 
     def test_other_calls_run_before_the_held_storage_call(self):
         said = self.expect_bug("first-index", [*held({**PUT, "args": ["b", "v0"]}, {"write": 1}, PUT), GET])

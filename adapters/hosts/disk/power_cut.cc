@@ -20,8 +20,7 @@ std::uint64_t PowerCut::pick(std::uint64_t n, std::string_view about, std::uint6
 }
 
 PowerCut total_loss_in(const RunInfo& run) {
-  return {.model = run.power_loss.value_or(FileSystem::kJournal),
-          .zeroes_any_byte = run.zeroes_any_byte};
+  return {.model = run.power_loss.value_or(FileSystem::kJournal)};
 }
 
 PowerCut draw_power_cut(const Choose& choose, const PowerCut& total_loss) {
@@ -34,7 +33,6 @@ PowerCut draw_power_cut(const Choose& choose, const PowerCut& total_loss) {
   PowerCut cut = total_loss;
   cut.names = static_cast<PowerCut::Names>(choose(kNamePolicies));
   cut.data = kPolicies.at(choose(kPolicies.size()));
-  // Plans saved by earlier versions have only choices of the lower half.
   const std::uint32_t choice = choose(2 * kOneZeroedTailIn * kSeeds);
   cut.seed = choice % kSeeds;
   cut.zeroes_tails = choice / kSeeds % kOneZeroedTailIn == kOneZeroedTailIn - 1;
@@ -77,7 +75,7 @@ FileImage surviving_content(const PowerCut& cut, const std::string& name, FileIm
   if (fate == Data::kCutShort || (fate == Data::kTorn && !tears_tail)) {
     tail = appended < 2 ? 0 : 1 + cut.pick(appended - 1, "tail");
     // A sector reaches the disk as it was between two writes, so zeros begin nowhere else in it.
-    if (cut.zeroes_tails && !cut.zeroes_any_byte) {
+    if (cut.zeroes_tails) {
       const std::uint64_t end = synced.size() + tail;
       const auto later = std::ranges::upper_bound(write_starts, end);
       const std::uint64_t write = later == write_starts.begin() ? 0 : *std::prev(later);

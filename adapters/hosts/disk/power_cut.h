@@ -30,7 +30,6 @@ struct PowerCut {
   bool zeroes_tails = false;
   /// Overwrites meet their usual fate even if an extension before them is undone.
   bool keeps_overwrites = false;
-  bool zeroes_any_byte = false;  // as Plan::zeroes_any_byte
 
   /// A number in [0, n) that depends on `seed`, `about` and `index` alone.
   [[nodiscard]] std::uint64_t pick(std::uint64_t n, std::string_view about,

@@ -63,22 +63,6 @@ struct ExecCall {
                                     const ResumeToken* resume);
 /// The request for any call of a session.
 [[nodiscard]] std::string call_line(const ExecCall& id, const Call& call);
-/// The next seven are `call_line` for one verb, for programs written against earlier releases.
-[[nodiscard]] std::string commit_line(const ExecCall& call, const Message& message);
-/// `expected`: what the topic has to hold; null: nothing.
-[[nodiscard]] std::string commit_if_line(const ExecCall& call, const Message& message,
-                                         const Entry* expected);
-[[nodiscard]] std::string poll_line(const ExecCall& call, std::string_view topic);
-[[nodiscard]] std::string poll_all_line(const ExecCall& call,
-                                        const std::vector<std::string_view>& topics);
-[[nodiscard]] std::string notified_line(const ExecCall& call, std::string_view topic);
-[[nodiscard]] std::string expiring_line(const ExecCall& call, const Message& message,
-                                        std::chrono::milliseconds ttl);
-[[nodiscard]] std::string transact_line(const ExecCall& call,
-                                        const std::vector<TransactionStep>& steps);
-/// For "poll_all", "list" and "subscribe".
-[[nodiscard]] std::string topics_line(const ExecCall& call, std::string_view op,
-                                      const std::vector<std::string_view>& topics);
 [[nodiscard]] std::string drain_line(const ExecCall& call, std::string_view topic,
                                      std::string_view node);
 /// For "receive", "close", "shutdown", "maintain", "reopen".

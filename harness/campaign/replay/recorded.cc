@@ -56,8 +56,8 @@ Attempt<Recorded> with_plan(Recorded recorded, const Attempt<LoadedPlan>& loaded
   if (!loaded->as_saved()) {
     return Refusal::because(path + ": the plan's hash is " + loaded->hash + ", but it says " +
                             loaded->stored_hash +
-                            ": it was changed, or saved by another version. It would run something "
-                            "else; remove its \"hash\" to run it anyway");
+                            ": it was changed, and would run something else; remove its \"hash\" "
+                            "to run it anyway");
   }
   if (is_history && recorded.file->header.plan_hash != loaded->hash) {
     return Refusal::because(path + ": the header's plan_hash is " +
@@ -65,6 +65,7 @@ Attempt<Recorded> with_plan(Recorded recorded, const Attempt<LoadedPlan>& loaded
                             ": it would run something else");
   }
   recorded.plan = loaded->plan;
+  recorded.upgrade = loaded->upgrade;
   if (recorded.file && !recorded.plan.script.empty() &&
       recorded.file->header.plan_hash != loaded->hash) {
     recorded.history.reset();
@@ -115,6 +116,7 @@ Recorded recorded_in(CorpusEntry entry) {
   Recorded recorded;
   recorded.plan = entry.plan;
   recorded.file = entry.run;
+  recorded.upgrade = entry.upgrade;
   recorded.entry = std::move(entry);
   return recorded;
 }

@@ -20,6 +20,7 @@ struct Recorded {
   std::optional<HistoryFile> file{};     // the same, parsed
   std::optional<CorpusEntry> entry{};    // of a corpus, which has no bytes of a history
   std::string warning{};                 // why a history that is there is not compared with
+  std::string upgrade{};                 // as LoadedPlan::upgrade
 
   /// There is something to compare another run with.
   [[nodiscard]] bool compares() const { return history || entry; }

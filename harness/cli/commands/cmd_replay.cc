@@ -194,6 +194,7 @@ ExitCode run_replay(ReplayArguments a) {
   Attempt<Recorded> recorded = recorded_at(a.path);
   if (!recorded) return refuse(recorded.error().text);
   if (!recorded->warning.empty()) complain(recorded->warning);
+  if (!recorded->upgrade.empty()) complain(recorded->upgrade);
   const Attempt<Environment> environment =
       set_environment(a.environment, recorded->plan.environment);
   if (!environment) return refuse(environment.error().text);
@@ -329,7 +330,10 @@ ExitCode run_replay(ReplayArguments a) {
   tally.problem = pass.problem();
   if (remote != nullptr && recorded->history && tally.identical < tally.tries)
     tally.changes = remote->changes_since(a.path);
-  if (tally.is_missed() && tally.problem.empty() && a.times == 0 && !a.debug) {
+  const bool may_be_missed =
+      tally.is_missed() ||
+      (!recorded->upgrade.empty() && !recorded->compares() && shown.verdict == Verdict::kHolds);
+  if (may_be_missed && tally.problem.empty() && a.times == 0 && !a.debug) {
     const auto run = [&](const Plan& one) {
       return interrupt.requested() ? RunResult{.failure = RunFailure{}} : runner.run(one);
     };

@@ -32,7 +32,6 @@ void Recorder::begin(const RecordedRun& run, Checker* checker, HoldReporter* hol
   odd_replies_.clear();
   saw_expiring_.clear();
   has_expired_values_ = has_unexplained_errors_ = false;
-  records_calls_ = run.records_calls;
   history_.calls.clear();
   history_.api_calls.clear();
   history_.network_events.clear();

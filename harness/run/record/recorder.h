@@ -41,7 +41,6 @@ struct RecordedRun {
   Declaration declared{};            // what is judged
   bool faults_asked = false;
   std::uint32_t filler_bytes = 0;
-  bool records_calls = false;  // as in Plan
   bool is_scripted = false;
 };
 
@@ -363,7 +362,6 @@ class Recorder {
   std::vector<std::pair<OperationIndex, CallVariant>> variants_{};
   /// The messages whose payloads do not begin with their number, by payload and topic.
   std::map<std::pair<std::string_view, TopicId>, MessageId> unnumbered_{};
-  bool records_calls_ = false;
   bool has_expired_values_ = false;
   std::set<std::pair<ClientId, TopicId>> saw_expiring_{};
   bool has_unexplained_errors_ = false;

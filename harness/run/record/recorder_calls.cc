@@ -78,7 +78,6 @@ void Recorder::begin_step(ClientCall& made, CallStep& step, std::uint32_t transa
   step.payload = kExpiredPayload;
 }
 
-// Saved plans without `records_calls` have no positions for such calls.
 void Recorder::begin_other_call(ClientCall& made) {
   if (made.call.invocation != nullptr) {
     made.first = static_cast<OperationIndex>(history_.api_calls.size());
@@ -90,7 +89,7 @@ void Recorder::begin_other_call(ClientCall& made) {
   RecordedCall& recorded = other_calls_.emplace_back();
   recorded.method = row_of(made.call.verb).name;
   recorded.client = history_.clients[made.client];
-  recorded.start = records_calls_ ? next_++ : next_ - 1;
+  recorded.start = next_++;
   for (const CallStep& step : made.call.steps) {
     recorded.steps.push_back({step.action, std::string(step.topic)});
   }
@@ -112,7 +111,7 @@ Observed Recorder::complete_call(const ClientCall& made, Result<Reply>& reply,
       reply.has_error() ? &details_[made.start].error.emplace(reply.error()) : nullptr;
   if (effect == VerbEffect::kNone) {
     RecordedCall& recorded = other_calls_[made.first];
-    recorded.end = records_calls_ ? next_++ : recorded.start;
+    recorded.end = next_++;
     if (error != nullptr) recorded.error = first_line_of(error->text);
     return {};
   }
@@ -230,7 +229,7 @@ void Recorder::note_kept_connection(const ClientCall& made) {
 Observed Recorder::answered_by_name(OperationIndex read, const std::vector<std::string>& names) {
   const Operation listing = history_.operations[read];
   const bool is_named = std::ranges::contains(names, history_.topics[listing.topic]);
-  if (!is_named || !records_calls_) return answered(read, nullptr, nullptr);
+  if (!is_named) return answered(read, nullptr, nullptr);
   const NamedKey named = what_name_shows(listing, history_, variants_);
   if (named.is_allowed) return answered(read, nullptr, nullptr);
   const Entry shown = named.deleted_put == nullptr

@@ -7,7 +7,6 @@
 #include <cstdint>
 
 #include "harness/run/recorded_script.h"
-#include "harness/shrink/scripts/delayed_scripts.h"
 #include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
@@ -20,35 +19,6 @@ std::string in_milliseconds(std::uint32_t micros) {
 }
 
 }  // namespace
-
-// Each entry has the place of its call in `script` as its client.
-std::vector<Script> delayed_forms(const Script& script, const std::vector<std::string>& lagging) {
-  CallScript entries;
-  for (const ScriptedCall& call : script) {
-    entries.push_back({.client = std::to_string(entries.size()),
-                       .steps = {{call.writes() ? StepAction::kPut : StepAction::kGet}},
-                       .start = call.start(),
-                       .end = call.end(),
-                       .faults = faults_chosen_by(call.planned.faults),
-                       .draws = call.planned.draws,
-                       .delays = call.planned.delays,
-                       .is_involved = call.in_conflict});
-  }
-  std::vector<Script> forms;
-  for (const CallScript& delayed : delayed_scripts(entries, lagging)) {
-    Script& form = forms.emplace_back();
-    for (const ScriptEntry& entry : delayed) {
-      ScriptedCall& call = form.emplace_back(script[std::stoul(entry.client)]);
-      call.planned.draws = entry.draws;
-      call.planned.delays = entry.delays;
-      for (Operation& o : call.operations) {
-        o.start = entry.start;
-        if (o.end != kNever) o.end = entry.end;
-      }
-    }
-  }
-  return forms;
-}
 
 std::vector<std::string> delays_in_words(const Plan& plan, const History& history) {
   const CallScript script = plan.script.empty() ? script_of_run(plan, history, {}) : plan.script;

@@ -114,6 +114,10 @@ Plan ScriptTrials::plan_of(Plan base, CallScript calls) const {
   return base;
 }
 
+bool ScriptTrials::interrupts_calls(const Plan& plan) const {
+  return !(faults_of(plan.faults) & faults_inside_calls_).empty();
+}
+
 std::uint32_t ScriptTrials::rounds_for(const Plan& plan) const {
   if (repeats()) return 1;
   const CallScript& script = plan.script;
@@ -128,7 +132,7 @@ std::uint32_t ScriptTrials::rounds_for(const Plan& plan) const {
   }
   if (!on_threads_) {
     const bool draws_faults =
-        plan.interrupts_calls || (faults_of(plan.faults) | faults_in(script)) != faults_in(script);
+        interrupts_calls(plan) || (faults_of(plan.faults) | faults_in(script)) != faults_in(script);
     const bool is_lucky =
         races || races_with_background_ || (draws_faults && script.size() < kCallsForARace);
     return std::clamp(2 * by_rate, is_lucky ? kSchedulesOfARace : kSchedulesLeast,
@@ -164,6 +168,8 @@ std::optional<ScriptTrials::Trial> ScriptTrials::run_once(const Plan& plan, Guid
     has_no_runner_ = true;
     return std::nullopt;
   }
+  if (const Simulated* const simulation = on->runner.simulation())
+    faults_inside_calls_ = simulation->storage_faults() & kFaultsInsideCalls;
   on->watch.arm();
   Trial trial{*on, guide == nullptr ? on->runner.run(plan) : on->runner.run(plan, *guide)};
   on->watch.disarm();
@@ -295,12 +301,12 @@ std::optional<Replays> ScriptTrials::try_other_schedules(Plan plan, std::uint32_
   const bool is_whole = size_of(plan.script).calls == calls_before_;
   if (const auto& known = best_ ? best_->plan.choices : first_choices_;
       known && known != plan.choices &&
-      (best_ || is_whole || plan.interrupts_calls || has_hold(plan.script))) {
+      (best_ || is_whole || interrupts_calls(plan) || has_hold(plan.script))) {
     plan.choices = known;
     if (fails(plan)) return Replays{1, best_ ? static_cast<std::uint32_t>(tries_ / fails_) : 1};
   }
   plan.choices.reset();
-  if (plan.interrupts_calls && fails_by_late_fault(plan, began)) return Replays{1, 1};
+  if (interrupts_calls(plan) && fails_by_late_fault(plan, began)) return Replays{1, 1};
   for (std::uint32_t round = 2; round <= rounds && !must_stop(); ++round) {
     if (round > 2 && budget_.used_since(began) > kShareOfOneCandidate) break;
     RandomSchedule schedule(draws_);

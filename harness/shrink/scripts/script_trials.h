@@ -108,6 +108,8 @@ class ScriptTrials {
   static constexpr double kSteadyShare = 0.9;
 
   [[nodiscard]] Plan plan_of(Plan base, CallScript calls) const;
+  /// Whether a schedule of `plan` may pause or kill a client between its storage calls.
+  [[nodiscard]] bool interrupts_calls(const Plan& plan) const;
   [[nodiscard]] std::uint32_t rounds_for(const Plan& plan) const;
   [[nodiscard]] bool repeats() const { return recurrence_ == Recurrence::kAlways; }
   [[nodiscard]] bool are_runs_used() const { return runs_ - runs_of_cause_ >= options_.runs_max; }
@@ -138,7 +140,8 @@ class ScriptTrials {
   Plan base_;  // without a script
   CallScript script_{};
   std::optional<std::vector<std::uint32_t>> first_choices_;  // of the failing plan
-  std::uint32_t late_site_ = 0;  // of the last aimed fault that worked, counted from the end
+  std::uint32_t late_site_ = 0;     // of the last aimed fault that worked, counted from the end
+  FaultSet faults_inside_calls_{};  // that the simulation offers
   Choices draws_;
   std::optional<ShrinkResult> best_{};
   ShrinkResult last_{};

@@ -324,12 +324,11 @@ void Cascade::drain() {
     return client == active ? FinalReader{} : FinalReader{client->session.get(), client->runtime};
   };
   if (reopener != active && power_use_.reopen_permille > 0) {
-    static_cast<void>(upkeep(reopener->id, reopener->powers, Upkeep::kReopen));
+    static_cast<void>(upkeep(reopener->id, reopener->powers, Verb::kReopen));
   }
-  end_run(
-      *plan_, nullptr,
-      {calls_, recorder_, runtime, topics_, nodes_, times_.call_deadline, declared_.lag_max,
-       reader_of, nullptr, simulation_ == nullptr ? Time::zero() : patience_in_simulation(*plan_)});
+  end_run(*plan_, {calls_, recorder_, runtime, topics_, nodes_, times_.call_deadline,
+                   declared_.lag_max, reader_of, nullptr,
+                   simulation_ == nullptr ? Time::zero() : patience_in_simulation(*plan_)});
   count_refused_writes();
 }
 

@@ -149,9 +149,9 @@ class Cascade {
   void look_at_hot_topics(Client& client) const;
   void forget_views(Client& client) const;
   // cascade_methods.cc
-  [[nodiscard]] Upkeep draw_upkeep(Client& client) const;
+  [[nodiscard]] std::optional<Verb> draw_upkeep(Client& client) const;
   bool keeps_up(Client& client);
-  [[nodiscard]] Result<Reply> upkeep(ClientId client, SessionPowers powers, Upkeep what);
+  [[nodiscard]] Result<Reply> upkeep(ClientId client, SessionPowers powers, Verb what);
   CallVariant draw_variant(Client& client, const ClientCall& write);
   [[nodiscard]] bool draws_listing(Client& client) const;
   // cascade_limits.cc

@@ -147,13 +147,7 @@ void Cascade::commit(Worker& worker, const ClientCall& write, bool answer_is_los
   const std::uint32_t epoch = client.epoch;
   const TopicId topic = write.call.steps[0].topic_id;
   ++client.calls_open;
-  // The client may be restarted during the upkeep.
-  Session& session = *client.session;
-  const SessionPowers powers = client.powers;
-  if (write.variant.before != Upkeep::kNone) {
-    static_cast<void>(upkeep(write.client, powers, write.variant.before));
-  }
-  Result<Reply> reply = calls_.perform(session, powers, write,
+  Result<Reply> reply = calls_.perform(*client.session, client.powers, write,
                                        deadline(client, times_.call_deadline), client.runtime);
   const bool fails = reply.has_error() && outcome_of(reply.error().code) == Outcome::kFail;
   if (!fails && plan_->program.empty()) {

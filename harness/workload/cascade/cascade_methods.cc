@@ -4,29 +4,29 @@
 
 namespace causalcheck {
 
-Upkeep Cascade::draw_upkeep(Client& client) const {
+std::optional<Verb> Cascade::draw_upkeep(Client& client) const {
   // Pipelined commits have to reach the store in the order of their calls.
-  if (client.committers_used > 1) return Upkeep::kNone;
+  if (client.committers_used > 1) return std::nullopt;
   const auto draws = [&client](Method method, std::uint32_t permille) {
     return client.powers.has(method) && client.choices->chance(permille);
   };
   // Under faults a request may still be in the store after its call has ended.
-  if (faults_ == nullptr && draws(Method::kReopen, power_use_.reopen_permille)) {
-    return Upkeep::kReopen;
-  }
-  return draws(Method::kMaintain, power_use_.maintain_permille) ? Upkeep::kMaintain : Upkeep::kNone;
+  if (faults_ == nullptr && draws(Method::kReopen, power_use_.reopen_permille))
+    return Verb::kReopen;
+  if (draws(Method::kMaintain, power_use_.maintain_permille)) return Verb::kMaintain;
+  return std::nullopt;
 }
 
 // True if the client maintained or reopened the store in place of its next publish, which it still
-// owes. In a plan without `records_calls`, that is a part of the write.
+// owes.
 bool Cascade::keeps_up(Client& client) {
-  if (!plan_->records_calls || std::exchange(client.has_kept_up, false)) return false;
-  const Upkeep what = draw_upkeep(client);
-  if (what == Upkeep::kNone) return false;
+  if (std::exchange(client.has_kept_up, false)) return false;
+  const std::optional<Verb> what = draw_upkeep(client);
+  if (!what) return false;
   const std::uint32_t epoch = client.epoch;
   client.has_kept_up = true;
   ++client.calls_open;
-  const Result<Reply> reply = upkeep(client.id, client.powers, what);
+  const Result<Reply> reply = upkeep(client.id, client.powers, *what);
   if (epoch != client.epoch) return true;
   --client.calls_open;
   if (reply.has_error() && faults_ != nullptr && outcome_of(reply.error().code) == Outcome::kInfo) {
@@ -36,16 +36,14 @@ bool Cascade::keeps_up(Client& client) {
   return true;
 }
 
-Result<Reply> Cascade::upkeep(ClientId client, SessionPowers powers, Upkeep what) {
-  ClientCall made{.client = client,
-                  .call = {what == Upkeep::kReopen ? Verb::kReopen : Verb::kMaintain}};
+Result<Reply> Cascade::upkeep(ClientId client, SessionPowers powers, Verb what) {
+  ClientCall made{.client = client, .call = {what}};
   return calls_.methods().perform(made, powers, times_.call_deadline);
 }
 
 CallVariant Cascade::draw_variant(Client& client, const ClientCall& write) {
   CallVariant variant;
   if (client.powers.methods == nullptr || client.committers_used > 1) return variant;
-  if (!plan_->records_calls) variant.before = draw_upkeep(client);
   // An expiry has no revision and leaves no tombstone.
   const bool is_delete = write.call.steps[0].action == StepAction::kDelete;
   const bool can_expire = !is_delete || (declared_.promises.slots == Slots::kNone &&

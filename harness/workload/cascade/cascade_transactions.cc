@@ -81,8 +81,7 @@ void Cascade::draw_steps(Client& client, ClientCall& made) const {
   const std::vector<TopicId> topics = draw_related(client, client.choices->next(plan_->topics));
   if (checks_isolation_ && kinds.both && client.reads && client.choices->next(8) != 7) {
     // Two writes of one transaction may get the same revision.
-    const bool may_repeat =
-        kinds.any_order && plan_->records_calls && declared_.promises.slots == Slots::kNone;
+    const bool may_repeat = kinds.any_order && declared_.promises.slots == Slots::kNone;
     if (may_repeat && client.choices->next(2) == 1) {
       return draw_in_any_order(*client.choices, topics, made);
     }

@@ -247,7 +247,7 @@ void FolderPlanner::draw_script(FaultSet faults, Plan& plan) {
     return;
   }
   const auto values = is_life ? LoweredValues::kBySize : LoweredValues::kSpelledOut;
-  plan.store = StoreNeed::kUnstated;
+  plan.store = StoreNeed::kAny;
   use_script(with_final_reads(lowered(plan.script, values)), {}, plan);
 }
 

@@ -335,7 +335,6 @@ Plan draw_plan(const PlanOptions& options, std::uint64_t seed) {
   ShapeDraws draws(seed);
   Plan plan;
   plan.seed = seed;
-  plan.records_calls = true;
   plan.backend = options.backend;
   plan.environment = options.environment;
   plan.file_system = options.file_system;

@@ -88,8 +88,6 @@ struct Workload {
 /// Environment variables that matter to a backend, by name. Whoever makes the backend sets them.
 using Environment = std::map<std::string, std::string>;
 
-inline constexpr std::uint32_t kSimulationRules = 3;
-
 inline constexpr std::uint32_t kLongFaultPicks = 840;
 inline constexpr std::uint32_t kLongFaultMaxMs = 600'000;
 inline constexpr std::uint32_t kLongFaultsMax = 64;  // of one run
@@ -142,7 +140,6 @@ struct LongFault {
 enum class StoreNeed : std::uint8_t {
   kAny,
   kDisposable,  // on another store it can break, but never holds
-  kUnstated,    // of an older plan, which owns a store that shows no foreign data
 };
 
 /// Everything random in a run. A value: same plan, same bytes of history (deterministic backends).
@@ -174,9 +171,6 @@ struct Plan {
   /// It takes the place of the run's short faults of nodes, if its kind is one of `faults`.
   std::optional<LongFault> long_fault{};
   FileSystem file_system = FileSystem::kJournal;  // of a simulated power loss
-  /// Its history has History::calls, and every verb meets faults. True of all drawn plans; plans
-  /// that were saved without it keep their histories.
-  bool records_calls = false;
   /// Where not empty, all calls and faults of the run: then the workload says nothing.
   CallScript script{};
   /// How many replays miss the failure of `script` once in a hundred times. 0: the usual number.
@@ -185,20 +179,8 @@ struct Plan {
   std::map<std::string, std::uint32_t> options{};
   std::vector<LongFault> later_faults{};  // those that follow `long_fault`
   StoreNeed store = StoreNeed::kAny;
-  /// Its `choices` also pause or kill clients between the storage calls of a simulation. A plan
-  /// without choices always may; plans that were saved without it keep their histories.
-  bool interrupts_calls = false;
-  /// The rules under which a simulation recorded `choices`. A plan without choices follows
-  /// kSimulationRules. Since 2, the script's faults hit storage calls, and the run has an ending.
-  /// Since 3, a lost response of a simulated S3 may be a 500.
-  std::uint32_t simulation_rules = 1;
-  /// What a store in a folder has not synced stays so when its process ends, and a later power loss
-  /// can take it. That is so in any plan without choices; for older plans it becomes durable.
-  bool keeps_page_cache = false;
   /// Once its nodes have had so many events, the script goes on with its ending. 0: no limit.
   std::uint32_t network_events_max = 0;
-  /// It was saved by a release whose keys could have a short prefix; see RunInfo::saved_prefix.
-  bool may_have_short_prefix = false;
   /// A client goes on with its connection after a network error, as applications do, until a second
   /// call on it fails. Otherwise it connects again at once.
   bool keeps_connections = false;
@@ -206,9 +188,6 @@ struct Plan {
   std::string kind{};
   /// Of a targeted run: the number of earlier runs for its target.
   std::optional<std::uint32_t> turn{};
-  /// It was saved by a release in which a power loss could zero the end of a file from any byte on.
-  /// Otherwise the zeros begin at a sector or between two writes.
-  bool zeroes_any_byte = false;
   bool operator==(const Plan&) const = default;
 };
 

@@ -15,6 +15,7 @@
 #include "harness/support/text/hex_hash.h"
 #include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/method_knobs.h"
+#include "harness/workload/plan/plan_upgrade.h"
 #include "harness/workload/plan/script_file.h"
 #include "harness/workload/plan/script_rules.h"
 
@@ -22,10 +23,6 @@ namespace causalcheck {
 namespace {
 
 using Json = nlohmann::json;  // its objects are sorted by key
-
-bool has_recorded_power_loss(const Plan& plan) {
-  return plan.choices && std::ranges::count(plan.faults, to_string(FaultKind::kPowerLoss)) > 0;
-}
 
 // Every knob by its name in files: the one list both directions use.
 struct Knob {
@@ -105,7 +102,6 @@ Json call_to_json(const PlannedCall& call) {
   write_delays(json, call.delays);
   write_word(json, "value", call.value.kind, kValueKindNames);
   write_word(json, "via", call.variant.via, kViaNames);
-  write_word(json, "before", call.variant.before, kUpkeepNames);
   if (call.due_ms != 0) json["due_ms"] = call.due_ms;
   if (call.due_fault != 0) json["due_fault"] = call.due_fault;
   if (call.value.bytes != 0) json["bytes"] = call.value.bytes;
@@ -154,13 +150,8 @@ Json shape_to_json(const Plan& plan) {
   for (const LongFault& fault : plan.later_faults) {
     json["later_faults"].push_back(long_fault_to_json(fault));
   }
-  if (plan.records_calls && plan.script.empty()) json["records_calls"] = true;
-  if (plan.interrupts_calls) json["interrupts_calls"] = true;
-  if (plan.keeps_page_cache) json["keeps_page_cache"] = true;
-  if (has_recorded_power_loss(plan) && !plan.zeroes_any_byte) json["atomic_sectors"] = true;
   if (plan.keeps_connections) json["keeps_connections"] = true;
   if (plan.network_events_max != 0) json["network_events_max"] = plan.network_events_max;
-  if (plan.simulation_rules > 1) json["simulation_rules"] = plan.simulation_rules;
   if (!plan.script.empty()) {
     for (const ScriptEntry& entry : plan.script)
       json["script"].push_back(script_entry_to_json(entry));
@@ -168,11 +159,7 @@ Json shape_to_json(const Plan& plan) {
     if (plan.strategy == Strategy{}) json.erase("strategy");
   }
   if (!plan.options.empty()) json["options"] = plan.options;
-  if (is_of_api(plan.script) && plan.store != StoreNeed::kUnstated) {
-    json["store"] = plan.store == StoreNeed::kAny ? "any" : "disposable";
-    if (plan.store == StoreNeed::kAny && plan.choices && !plan.may_have_short_prefix)
-      json["long_prefix"] = true;
-  }
+  if (is_of_api(plan.script)) json["store"] = plan.store == StoreNeed::kAny ? "any" : "disposable";
   if (plan.tries != 0) json["tries"] = plan.tries;
   if (plan.choices) json["choices"] = *plan.choices;
   for (const PlannedCall& call : plan.calls) json["calls"].push_back(call_to_json(call));
@@ -195,7 +182,6 @@ PlannedCall read_call(JsonMembers<> json) {
   read_delays(json, call.delays);
   read_word(json["value"], call.value.kind, kValueKindNames);
   read_word(json["via"], call.variant.via, kViaNames);
-  read_word(json["before"], call.variant.before, kUpkeepNames);
   json["due_ms"].read(call.due_ms);
   json["due_fault"].read(call.due_fault);
   json["bytes"].read(call.value.bytes);
@@ -251,7 +237,7 @@ void read_members(JsonMembers<> json, LoadedPlan& loaded) {
   if (json["format"].parsed() != kPlanFormat)
     json["format"].refuse(causalcheck::quoted(kPlanFormat));
   if (json["version"].number(0, UINT64_MAX) != kPlanVersion) {
-    json["version"].refuse(fmt::format("{}, the only one this program reads", kPlanVersion));
+    json["version"].refuse(fmt::format("1 or {}, which this program reads", kPlanVersion));
   }
   json["hash"].read(loaded.stored_hash);
   json["seed"].read(plan.seed);
@@ -274,12 +260,7 @@ void read_members(JsonMembers<> json, LoadedPlan& loaded) {
     for (const JsonNode& call : calls.list()) plan.calls.push_back(read_call(JsonMembers(call)));
   }
   json["environment"].read(plan.environment);
-  plan.records_calls = json["records_calls"].flag();
-  plan.interrupts_calls = json["interrupts_calls"].flag();
-  plan.keeps_page_cache = json["keeps_page_cache"].flag();
   plan.keeps_connections = json["keeps_connections"].flag();
-  if (const JsonNode rules = json["simulation_rules"])
-    plan.simulation_rules = static_cast<std::uint32_t>(rules.number(1, kSimulationRules));
   json["network_events_max"].read(plan.network_events_max);
   json["kind"].read(plan.kind);
   json["turn"].read(plan.turn);
@@ -296,12 +277,7 @@ void read_members(JsonMembers<> json, LoadedPlan& loaded) {
   }
   if (const JsonNode store = json["store"]) {
     plan.store = static_cast<StoreNeed>(store.index_in({"any", "disposable"}));
-  } else if (is_of_api(plan.script)) {
-    plan.store = StoreNeed::kUnstated;
   }
-  plan.may_have_short_prefix = !json["long_prefix"].flag() && plan.choices &&
-                               is_of_api(plan.script) && plan.store != StoreNeed::kDisposable;
-  plan.zeroes_any_byte = !json["atomic_sectors"].flag() && has_recorded_power_loss(plan);
   if (const JsonNode text = json["program"]) {
     const Attempt<CallProgram> program = parse_program(text.text());
     if (program) plan.program = *program;
@@ -320,14 +296,20 @@ void read_members(JsonMembers<> json, LoadedPlan& loaded) {
   json.expect_no_more();
 }
 
-Attempt<LoadedPlan> plan_of(const Json& json) {
+Attempt<LoadedPlan> plan_of(Json json) {
   if (!json.is_object()) return Refusal::because("a plan must be a JSON object");
   LoadedPlan loaded;
+  if (json.value("version", Json()) == 1) {
+    Json hashed = json;
+    hashed.erase("hash");
+    loaded.hash = hex_hash(dumped(hashed));
+    loaded.upgrade = upgrade_plan(json);
+  }
   const auto read = [&](const JsonNode& node) { read_members(JsonMembers(node), loaded); };
   if (const auto ok = read_json_node(json, read); !ok) return ok.error();
   fit_to_script(loaded.plan);
   if (const auto ok = validate(loaded.plan); !ok) return ok.error();
-  loaded.hash = plan_hash(loaded.plan);
+  if (loaded.hash.empty()) loaded.hash = plan_hash(loaded.plan);
   return loaded;
 }
 
@@ -353,9 +335,9 @@ std::string plan_to_json(const Plan& plan) {
 }
 
 Attempt<LoadedPlan> parse_plan(std::string_view text) {
-  const auto json = parse_json_document(text);
+  auto json = parse_json_document(text);
   if (!json) return json.error();
-  return plan_of(*json);
+  return plan_of(*std::move(json));
 }
 
 Attempt<LoadedPlan> read_plan(const std::string& path) {

@@ -9,17 +9,18 @@
 namespace causalcheck {
 
 inline constexpr std::string_view kPlanFormat = "causalcheck-plan";
-inline constexpr std::uint64_t kPlanVersion = 1;
+inline constexpr std::uint64_t kPlanVersion = 2;
 
 /// A plan as a file told it.
 struct LoadedPlan {
   Plan plan{};
   /// What the file says its hash is; empty when it says nothing, as when a person wrote it.
   std::string stored_hash{};
-  /// What it is.
+  /// What it is, before any upgrade.
   std::string hash{};
-  /// False when the file was changed after it was saved, or saved by a version that reads it
-  /// differently: the run it describes is another one.
+  /// If the file has version 1: what a replay has to say of that, as a clause.
+  std::string upgrade{};
+  /// False when the file was changed after it was saved: the run it describes is another one.
   [[nodiscard]] bool as_saved() const { return stored_hash.empty() || stored_hash == hash; }
 };
 

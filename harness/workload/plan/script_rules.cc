@@ -373,9 +373,20 @@ std::string_view misfit_of_network(const Plan& plan, bool has_nodes) {
              : "";
 }
 
+Plan without_faults(Plan plan, FaultSet kinds) {
+  plan.faults = names_of(faults_of(plan.faults) - kinds);
+  for (ScriptEntry& entry : plan.script) {
+    std::erase_if(entry.faults,
+                  [kinds](const ScriptFault& fault) { return kinds.contains(fault.kind); });
+  }
+  std::erase_if(plan.script, [](const ScriptEntry& entry) {
+    return entry.kind == ScriptEntry::Kind::kFault && entry.faults.empty();
+  });
+  return plan;
+}
+
 void fit_to_script(Plan& plan) {
   if (plan.script.empty()) return;
-  plan.records_calls = true;
   for (const ScriptEntry& entry : plan.script) {
     plan.clients = std::max(plan.clients, client_index(entry.client).value_or(0) + 1);
   }

@@ -65,10 +65,8 @@ struct ScriptSize {
 /// Empty if it can.
 [[nodiscard]] std::string_view misfit_of_network(const Plan& plan, bool has_nodes);
 
-/// Whether a simulation of `plan` has to follow the rules of the first release that had them.
-[[nodiscard]] inline bool has_older_simulation(const Plan& plan) {
-  return plan.choices && plan.simulation_rules == 1;
-}
+/// `plan`, in which nothing arms or injects one of `kinds`.
+[[nodiscard]] Plan without_faults(Plan plan, FaultSet kinds);
 
 /// Gives `plan` the clients, topics and armed faults that its script needs.
 void fit_to_script(Plan& plan);

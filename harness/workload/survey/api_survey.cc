@@ -29,7 +29,6 @@ constexpr std::uint64_t kScriptsBeforePostponedFill = 500;
 
 Plan trial_plan(const Plan& like, const std::map<std::string, std::uint32_t>& options) {
   Plan plan{.backend = like.backend, .clients = 1, .environment = like.environment};
-  plan.records_calls = true;
   plan.options = options;
   return plan;
 }
@@ -120,7 +119,7 @@ ApiPlanner::Surveyed& ApiPlanner::surveyed(const Plan& like, const Options& opti
     }
     if (!offer_.probe_failure.empty() && options.empty()) {
       trials_.findings.push_back(
-          {"a put, get or delete with two stores open failed: " + offer_.probe_failure});
+          {"the first calls of the store failed: " + offer_.probe_failure});
     }
     news_.push_back(&store.menu);
   }

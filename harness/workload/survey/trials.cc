@@ -36,7 +36,6 @@ const History* TrialScript::run(Length length) {
   }
   // Only a plan without choices counts as drawn, and may end early on a slow store.
   plan_.choices.emplace();
-  if (menu_.offer.library.has_storage_calls) plan_.simulation_rules = kSimulationRules;
   if (length == Length::kShort) plan_.choices.reset();
   trials_.may_stop = length != Length::kWhole;
   const History* const history = trials_.run(plan_);

@@ -74,8 +74,7 @@ bool is_disposable_by_flag() {
 }
 
 StoreAccess StoreAccess::recorded_in(const TableOffer& offer) {
-  return {offer.is_owned, offer.is_alone, offer.is_crowded,
-          offer.veto,     offer,          offer.json["other_keys"].is_true()};
+  return {offer.is_owned, offer.is_alone, offer.is_crowded, offer.veto, offer};
 }
 
 Datum StoreAccess::recorded() const {
@@ -83,15 +82,15 @@ Datum StoreAccess::recorded() const {
   // These change with the library or the protocol, and a saved run has to keep its bytes.
   for (const char* const name :
        {"disposable", "apart", "drains", "reads_nodes", "nodes", "needs_cascades", "bursts",
-        "nests", "checks_events", "storage_calls", "byte_keys", "points", "announced_points"}) {
+        "nests", "checks_events", "storage_calls", "byte_keys", "points", "announced_points",
+        "closes_store"}) {
     told = told.with(name, {});
   }
   if (is_owned && is_alone) return told;
   if (is_owned) return told.with("crowded", Datum::of_boolean(true));  // its counts are skipped
   return told.with("alone", Datum::of_boolean(is_alone))
       .with("crowded", Datum::of_boolean(is_crowded))
-      .with("veto", veto.empty() ? Datum() : Datum(veto))
-      .with("other_keys", has_other_keys ? Datum::of_boolean(true) : Datum());
+      .with("veto", veto.empty() ? Datum() : Datum(veto));
 }
 
 const char* StoreAccess::obstacle_to(const Invocation& call) const {

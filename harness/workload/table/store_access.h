@@ -31,7 +31,6 @@ struct StoreAccess {
   bool is_crowded = false;  // it has too many foreign keys to list
   std::string veto{};       // why it is not owned, although it was declared disposable
   TableOffer offer{};
-  bool has_other_keys = false;  // than those with which its plan was saved
 
   [[nodiscard]] static StoreAccess recorded_in(const TableOffer& offer);
   /// `offer`, with the other members recorded in it.

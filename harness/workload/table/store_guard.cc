@@ -87,7 +87,7 @@ const std::string& StoreGuard::id_of(const RunInfo& run) const {
 Result<void> StoreGuard::open_store(const RunInfo& run, const Open& open, const SendCalls& send) {
   if (std::exchange(writing_run_, unique_id_of(run)) != unique_id_of(run)) begin_counting_keys();
   Known* const known = &known_for(run);
-  if (known == known_ && id_of(run) == run_id_ && run.saved_prefix == saved_prefix_) {
+  if (known == known_ && id_of(run) == run_id_) {
     const Result<Datum> opened = open(access_.is_owned ? "" : prefix_);
     return opened.has_error() ? Result<void>(opened.error()) : Result<void>();
   }
@@ -101,7 +101,7 @@ Result<void> StoreGuard::open_store(const RunInfo& run, const Open& open, const 
     const std::string first = is_in_folder_ ? prefix_ : long_prefix(run.id);
     const auto open_for_probe = [&] { return open_with(open, first); };
     if (const Result<void> opened = open_for_probe(); !opened) return opened;
-    if (const Result<void> probed = probe(run, send); !probed) return probed;
+    if (const Result<void> probed = probe(send); !probed) return probed;
     // With the default options, the probes of later runs see what a store that counts keys keeps.
     if (!is_in_folder_ && (has_choices(run) || !known_->foreign.covers_keys)) {
       if (const Result<void> probed = probe_sharing(run, open_for_probe, send); !probed)
@@ -123,7 +123,6 @@ Result<void> StoreGuard::open_store(const RunInfo& run, const Open& open, const 
   told.offer.json = scrubbed_offer_;
   offer_of_run_ = told.recorded();
   run_id_ = id_of(run);
-  saved_prefix_ = run.saved_prefix;
   transaction_ = {};
   return {};
 }
@@ -153,19 +152,19 @@ bool StoreGuard::may_be_reused() const {
                         known_->probes < kProbesOfOwnedStore);
 }
 
-Result<void> StoreGuard::probe(const RunInfo& run, const SendCalls& send) {
+Result<void> StoreGuard::probe(const SendCalls& send) {
   const bool is_first = known_->probes == 0;
   const bool may_remove = may_be_reused();
   const ForeignData& found = known_->foreign;
   ++known_->probes;
   bool has_removed = is_reused_ && !known_->left.is_empty();
-  Result<void> looked = is_reused_ ? look_after_removal(run, send) : look(run, send);
+  Result<void> looked = is_reused_ ? look_after_removal(send) : look(send);
   if (looked.has_value() && may_remove && !found.sign.empty()) {
     if (is_ours_ || (is_first && is_reused_ && !found.exceeds_probe_key))
       known_->left.note_unknown_keys();
     if (!known_->left.is_empty() && (found.covers_keys || found.covers_queue)) {
       is_reused_ = has_removed = true;
-      looked = look_after_removal(run, send);
+      looked = look_after_removal(send);
     }
   }
   if (looked.has_value() && has_removed && found.is_certain && !is_ours_ &&
@@ -256,33 +255,27 @@ Result<void> StoreGuard::probe_folder(const RunInfo& run, const OpenInNewFolder&
   return known.is_sharing_probed ? Result<void>() : opened;
 }
 
-Result<void> StoreGuard::look_after_removal(const RunInfo& run, const SendCalls& send) {
+Result<void> StoreGuard::look_after_removal(const SendCalls& send) {
   using Milliseconds = std::chrono::duration<double, std::milli>;
   constexpr double kLagMsLeast = 1000;
   constexpr int kLooksMax = 20;
   const bool may_lag = may_show_writes_late(access_.offer) && (is_ours_ || known_->was_empty);
   if (Result<void> removed = known_->left.remove(access_, send); !removed) return removed;
   for (int looks = 1;; ++looks) {
-    Result<void> looked = look(run, send);
+    Result<void> looked = look(send);
     if (!looked || known_->foreign.sign.empty() || !may_lag || looks == kLooksMax) return looked;
     std::this_thread::sleep_for(Milliseconds(std::max(kLagMsLeast, access_.offer.contract.lag_ms)) /
                                 kLooksMax);
   }
 }
 
-Result<void> StoreGuard::look(const RunInfo& run, const SendCalls& send) {
+Result<void> StoreGuard::look(const SendCalls& send) {
   std::set<Datum> spaces;
   for (const Datum& space : spaces_of_runs(access_.offer)) spaces.insert(space);
   std::set<Datum> keys;
   if (access_.is_owned) {
     const Pools pools = pools_for(access_.offer);
     keys.insert(pools.families.front().keys.begin(), pools.families.front().keys.end());
-  }
-  for (const Invocation& call : run.calls_of_older_plan) {
-    if (is_declared_) break;
-    if (call.on.is_text()) spaces.insert(call.on);
-    static_cast<void>(with_all_keys(call, access_.offer,
-                                    [&keys](const Datum& key) { return *keys.insert(key).first; }));
   }
   const Result<ForeignData> found =
       look_for_data(access_, {spaces.begin(), spaces.end()}, {keys.begin(), keys.end()}, send);
@@ -310,9 +303,8 @@ std::string StoreGuard::objection() const {
 
 void StoreGuard::decide(const RunInfo& run) {
   const ForeignData& foreign = known_->foreign;
-  const bool is_presumed = !run.calls_of_older_plan.empty() && !known_->has_probe_failed;
   const std::string why_not = objection();
-  access_.is_owned = (is_declared_ || is_presumed) && why_not.empty();
+  access_.is_owned = is_declared_ && why_not.empty();
   access_.is_alone = (is_apart() || access_.is_owned) && !foreign.is_certain;
   access_.is_crowded = foreign.is_large || (!is_apart() && known_->has_probe_failed);
   access_.veto = is_declared_ ? why_not : "";
@@ -323,16 +315,9 @@ void StoreGuard::decide(const RunInfo& run) {
 }
 
 void StoreGuard::choose_prefix(const RunInfo& run) {
-  using enum RunInfo::SavedPrefix;
   // The keys of a cluster that we own are ours, and its probes have short ids.
   prefix_ = is_ours_ ? run.id + 'm' : long_prefix(id_of(run));
   if (known_->prefix_room == PrefixRoom::kShort) prefix_ = short_prefix(id_of(run));
-  const bool shows_data = !access_.veto.empty() || known_->had_data;
-  const bool was_short =
-      run.id != unique_id_of(run) && !access_.is_owned &&
-      (run.saved_prefix == kShort || (run.saved_prefix == kShortWithoutData && !shows_data));
-  access_.has_other_keys = was_short && (shows_data || !is_apart());
-  if (was_short && !access_.has_other_keys) prefix_ = run.id + 'm';
 }
 
 Invocation StoreGuard::as_sent(const Invocation& recorded) const {
@@ -498,7 +483,7 @@ Result<void> StoreGuard::remove_keys(const SendCalls& send) {
 Result<void> StoreGuard::empty_store(const SendCalls& send) {
   is_spent_ = needs_new_store();
   const ForeignData before = known_->foreign;
-  Result<void> emptied = look_after_removal({}, send);
+  Result<void> emptied = look_after_removal(send);
   // Only what a new store still shows is a reason for a veto.
   is_spent_ = !std::exchange(known_->foreign, before).sign.empty() || !emptied || is_spent_;
   return emptied;

@@ -105,7 +105,7 @@ class StoreGuard {
   };
 
   [[nodiscard]] bool needs_probe(const RunInfo& run);
-  [[nodiscard]] Result<void> probe(const RunInfo& run, const SendCalls& send);
+  [[nodiscard]] Result<void> probe(const SendCalls& send);
   [[nodiscard]] Result<void> probe_sharing(const RunInfo& run,
                                            const std::function<Result<void>()>& open_another,
                                            const SendCalls& send);
@@ -117,8 +117,8 @@ class StoreGuard {
   [[nodiscard]] bool has_room_for(const Invocation& sent);
   [[nodiscard]] Known& known_for(const RunInfo& run);
   [[nodiscard]] const std::string& id_of(const RunInfo& run) const;
-  [[nodiscard]] Result<void> look(const RunInfo& run, const SendCalls& send);
-  [[nodiscard]] Result<void> look_after_removal(const RunInfo& run, const SendCalls& send);
+  [[nodiscard]] Result<void> look(const SendCalls& send);
+  [[nodiscard]] Result<void> look_after_removal(const SendCalls& send);
   [[nodiscard]] std::string objection() const;
   [[nodiscard]] bool may_be_reused() const;
   [[nodiscard]] bool is_apart() const { return is_apart_ && !known_->shares_data; }
@@ -144,8 +144,7 @@ class StoreGuard {
   std::size_t unremoved_keys_ = 0;  // that runs have left in a shared store without a delete
   std::string writing_run_{};       // the unique id of the run of `written_`
   std::string run_id_{};
-  RunInfo::SavedPrefix saved_prefix_{};  // of the run with that id
-  std::string prefix_{};                 // empty in most owned stores
+  std::string prefix_{};  // empty in most owned stores
   StoreAccess access_{};
   Datum scrubbed_offer_{};
   Datum offer_of_run_{};

@@ -74,7 +74,7 @@ void LockStepBackend::begin_run_as(const std::string& id) {
 
 Result<void> LockStepBackend::reset_as(RunInfo run, const std::string& id) {
   run.id = id;
-  start_.varies = run.varies_services;
+  start_.varies = true;
   begin_run_as(id);
   return ExecBackend::reset(run);
 }
@@ -138,7 +138,7 @@ Result<void> LockStepBackend::greet_new_process(const RunInfo& run, Time wait) {
   if (!answer->hello || answer->hello->lock_step == nullptr) {
     throw AdapterMisuse("the adapter's declaration changed since it was first started");
   }
-  start_.varies = run.varies_services;
+  start_.varies = true;
   program_.begin_process(start_, std::max(clock, answer->hello->lock_step->clock));
   return api().reset(run, wait);
 }
@@ -211,7 +211,7 @@ std::optional<StoreFailure> LockStepBackend::failure() const {
 }
 
 void LockStepBackend::attach(DeterministicScheduler& scheduler, FaultInjector* faults) {
-  faults_.begin(faults, start_.rules);
+  faults_.begin(faults);
   gatekeeper_.emplace(scheduler, program_, faults_, declared_, start_.seed);
 }
 

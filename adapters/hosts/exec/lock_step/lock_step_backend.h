@@ -39,7 +39,6 @@ class LockStepBackend : public ExecBackend, public Simulated, private ExecChanne
   [[nodiscard]] FaultPowers fault_powers(FaultPowers own) override;
 
   void prepare(std::uint64_t seed) override { start_.seed = seed; }
-  void follow_rules(std::uint32_t version) override { start_.rules = version; }
   void attach(DeterministicScheduler& scheduler, FaultInjector* faults) override;
   void detach() override;
   void between_calls() override { gatekeeper_->between_calls(); }

@@ -133,7 +133,6 @@ std::string reset_step_line(std::string_view request, const RunStart& start) {
   out.key("trace").truth(start.trace);
   out.key("debug").truth(start.debug);
   out.key("vary").truth(start.varies);
-  if (start.rules > 1) out.key("rules").number(start.rules);
   return with_request(out, request);
 }
 

@@ -74,8 +74,7 @@ struct RunStart {
   std::uint64_t seed = 0;
   bool trace = false;
   bool debug = false;
-  bool varies = false;      // as RunInfo::varies_services
-  std::uint32_t rules = 1;  // as Plan::simulation_rules
+  bool varies = false;  // a simulated service may draw among its legal behaviours
 };
 
 /// The hello for a store in a folder, whose clock is to start at `clock`.

@@ -23,9 +23,8 @@ std::string held_for(Time time) {
 
 }  // namespace
 
-void StorageFaults::begin(FaultInjector* injector, std::uint32_t rules) {
+void StorageFaults::begin(FaultInjector* injector) {
   injector_ = injector;
-  answers_500_ = hello_.answers_500 && rules >= 3;
   outages_.clear();
   open_.clear();
 }
@@ -95,7 +94,7 @@ StorageFate StorageFaults::fate_by(const DrawnFault& fault, const GateReport& ga
       return {.fault = fault.kind, .first_hold = hold, .told = "request lost: no effect"};
     case FaultKind::kDropAnswer:
       // Many clients repeat a conditional write after a 500, and not after a broken connection.
-      if (answers_500_ && gate.is_s3 && gate.kind == GateReport::Kind::kWrite &&
+      if (hello_.answers_500 && gate.is_s3 && gate.kind == GateReport::Kind::kWrite &&
           (fault.parameter & 8U) != 0) {
         return {.fault = fault.kind,
                 .second_hold = hold,

@@ -43,8 +43,8 @@ class StorageFaults {
   StorageFaults(const LockStepHello& hello, std::optional<Time> failover)
       : hello_(hello), failover_(failover) {}
 
-  /// `injector` is null in a run without faults. `rules` is Plan::simulation_rules.
-  void begin(FaultInjector* injector, std::uint32_t rules = 1);
+  /// `injector` is null in a run without faults.
+  void begin(FaultInjector* injector);
   /// Ends every window that is still open.
   void end();
   [[nodiscard]] bool arms(FaultKind kind) const {
@@ -99,7 +99,6 @@ class StorageFaults {
   const LockStepHello hello_;
   const std::optional<Time> failover_;
   FaultInjector* injector_ = nullptr;
-  bool answers_500_ = false;
   std::map<std::string, Outage> outages_{};  // by client
   std::set<std::size_t> open_{};
 };
