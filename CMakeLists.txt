@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-project(causalcheck VERSION 0.3.0 LANGUAGES CXX)
+project(causalcheck VERSION 0.4.0 LANGUAGES CXX)
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
   message(FATAL_ERROR "CausalCheck needs GCC 16 or later, and ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_VERSION}. "
@@ -44,7 +44,7 @@ if(NOT PROJECT_IS_TOP_LEVEL AND NOT " ${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${bui
   set(CAUSALCHECK_QUICK_BUILD ON)
 endif()
 
-# Boost.Context and header-only Boost.System; 1.81 is what Debian 12 has beside 1.74.
+# Boost.Context and header-only libraries; 1.81 is what Debian 12 has beside 1.74.
 find_package(Boost 1.81 REQUIRED COMPONENTS context)
 find_package(fmt REQUIRED)
 find_package(Iconv REQUIRED)  # part of glibc, but a library of its own in conda-forge
@@ -108,7 +108,7 @@ if(PROJECT_IS_TOP_LEVEL AND CMAKE_UNITY_BUILD)
   set(common_headers
     <algorithm> <array> <atomic> <charconv> <chrono> <condition_variable> <deque> <filesystem> <fstream> <functional>
     <map> <memory> <mutex> <optional> <set> <span> <string> <string_view> <thread> <unordered_map> <vector>
-    <boost/system/result.hpp> <fmt/format.h>)
+    <expected> <source_location> <fmt/format.h>)
   # g++ would instantiate its templates anew for each file, also where nothing uses them.
   if(CMAKE_CXX_COMPILER_ID MATCHES Clang)
     list(APPEND common_headers <nlohmann/json.hpp>)

@@ -50,7 +50,7 @@ std::string why_undecided(const Coverage& coverage, const std::string& method) {
   if (count_of_method(coverage.api_calls, method) == 0) return "offered, but no call succeeded";
   if (opens_watch(verb)) return "opened, but no notification came";
   if (row_of(verb).opens_handle()) return "opened, but no read of it had a result to check";
-  if (verb == ApiVerb::kAck) return "only duplicates: false in the contract would show a lost ack";
+  if (verb == ApiVerb::kAck) return "a lost ack would look like a duplicate, which was allowed";
   return "called, but any result would have passed";
 }
 
@@ -62,15 +62,6 @@ void add_by_reason(const char* id, const std::map<std::string, std::string>& rea
     all.push_back({id, listed(whats) + ": " + why, whats});
     std::erase_if(all.back().gaps, is_only_a_hint);
   }
-}
-
-/// Version 0.1 had a count in some names: "2-of-the-unusual-values". Any count is accepted.
-bool is_former_gap_name(std::string name, const std::string& id) {
-  if (std::erase_if(name, [](char c) { return c >= '0' && c <= '9'; }) == 0) return false;
-  if (name == "-of-the-unusual-values") return id == "unusual-values" || id == "long-values";
-  if (name == "more-than--keys") return id == "many-keys";
-  constexpr std::string_view kCount = "-of-the";
-  return name.starts_with(kCount) && id == "some" + name.substr(kCount.size());
 }
 
 }  // namespace
@@ -205,9 +196,7 @@ std::string why_never_worked(const CampaignSummary& summary) {
 }
 
 bool declares_gap(const Coverage& coverage, const std::string& what) {
-  return std::ranges::any_of(coverage.untested, [id = gap_name(what)](const std::string& name) {
-    return name == id || is_former_gap_name(name, id);
-  });
+  return std::ranges::contains(coverage.untested, gap_name(what));
 }
 
 std::vector<Untested> undeclared_gaps(const CampaignSummary& summary) {

@@ -29,7 +29,7 @@ void add_undecided(const Coverage& coverage, std::vector<Untested>& all);
 /// Why a method of a table rules out `holds`: it never worked. Empty if none does.
 [[nodiscard]] std::string why_never_worked(const CampaignSummary& summary);
 
-/// Whether the user has declared `what`, by its id or by the name that version 0.1 gave it.
+/// Whether the user has declared `what`.
 [[nodiscard]] bool declares_gap(const Coverage& coverage, const std::string& what);
 
 /// The lines of not_tested that have undeclared gaps, each with only those gaps.

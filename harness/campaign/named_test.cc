@@ -58,7 +58,7 @@ TestOutcome replay_failures_in(const std::string& folder, bool are_kept, const N
   const Attempt<std::vector<std::string>> paths = corpus_files(folder);
   if (!paths) return {.message = paths.error().text + '\n'};
   TestOutcome all{.verdict = Verdict::kHolds};
-  const std::filesystem::path kept = TestPlaces(test).kept_folders().front();
+  const std::filesystem::path kept = TestPlaces(test).kept_folder();
   for (const std::string& path : *paths) {
     std::error_code error;
     if (!are_kept && exists(kept / std::filesystem::path(path).filename(), error)) continue;
@@ -79,17 +79,14 @@ TestOutcome replay_earlier_failures(const NamedTest& test, const CampaignOptions
   TestOutcome all{.verdict = Verdict::kHolds};
   if (variables.seed && !variables.runs && !variables.time) return all;  // one seed is repeated
   record_kept_run(test, campaign.language, all);
-  std::vector<std::string> folders = TestPlaces(test).kept_folders();
-  if (!test.corpus.empty() && !test.former_name.empty())
-    folders.push_back(test.corpus + '/' + test_folder_name(test.former_name));
-  const std::size_t kept = folders.size();
+  std::vector<std::string> folders{TestPlaces(test).kept_folder()};
   // With a pinned seed, the result must not depend on what this machine has saved.
   if (!variables.seed || !test.corpus.empty()) folders.push_back(saved_failures_of(test, campaign));
   std::set<std::string> done{""};
   for (std::size_t i = 0; i < folders.size(); ++i) {
     if (!done.insert(folders[i]).second) continue;
     TestOutcome some =
-        replay_failures_in(folders[i], i < kept || !test.corpus.empty(), test, campaign);
+        replay_failures_in(folders[i], i == 0 || !test.corpus.empty(), test, campaign);
     if (some.verdict != Verdict::kHolds) return some;
     all.message += some.message;
     all.warning += some.warning;

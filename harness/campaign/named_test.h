@@ -40,7 +40,6 @@ struct NamedTest {
   std::string corpus{};  // where failures are saved; empty: in the output folder
   /// The directory of the test's package, which has its kept failures. Empty: the current one.
   std::string root{};
-  std::string former_name{};  // that an earlier library gave it
   /// The flags, features and sanitizers that select the code under test.
   std::vector<std::string> build{};
   std::shared_ptr<RunnerReport> runner{};  // null if no other process runs the test

@@ -71,15 +71,14 @@ class RunStamps {
 
 void record_kept_run(const NamedTest& test, const std::string& language, TestOutcome& outcome) {
   const TestPlaces places(test);
-  const std::vector<std::string> own = places.kept_folders();
+  const std::string own = places.kept_folder();
   const auto line = [&](const char* level, std::vector<std::string> folders, const char* finding) {
     if (folders.empty()) return std::string();
     for (std::string& folder : folders) folder = visible(places.for_shell(folder, language));
     return fmt::format("{}: the kept failures in {} {}. If they are this test's, move them to {}\n",
-                       level, fmt::join(folders, ", "), finding,
-                       places.for_shell(own.front(), language));
+                       level, fmt::join(folders, ", "), finding, places.for_shell(own, language));
   };
-  const std::set<std::string> nested = folders_in(own.front());
+  const std::set<std::string> nested = folders_in(own);
   outcome.warning += line("warning", {nested.begin(), nested.end()}, "lie one folder too deep");
   outcome.warning += line("warning", folders_above(test.name, places.package()),
                           "lie outside the package of this test");
@@ -87,17 +86,14 @@ void record_kept_run(const NamedTest& test, const std::string& language, TestOut
   const std::set<std::string> all = folders_in(places.corpus());
   if (all.empty()) return;
   const RunStamps stamps(test);
-  const auto before = stamps.of(own.front());
-  const bool keeps =
-      std::ranges::any_of(own, [&all](const std::string& one) { return all.contains(one); });
-  for (const std::string& folder : own) {
-    const Attempt<void> renewed = keeps || !before ? stamps.renew(folder) : Attempt<void>();
-    if (!renewed) outcome.message += "problem: " + renewed.error().text + '\n';
-  }
+  const auto before = stamps.of(own);
+  const bool keeps = all.contains(own);
+  const Attempt<void> renewed = keeps || !before ? stamps.renew(own) : Attempt<void>();
+  if (!renewed) outcome.message += "problem: " + renewed.error().text + '\n';
   std::vector<std::string> idle;
   for (const std::string& folder : all) {
     const auto ran = stamps.of(folder);
-    const bool is_own = std::ranges::count(own, folder) > 0;
+    const bool is_own = folder == own;
     if (!is_own && (!ran || (!keeps && before && *ran < *before))) idle.push_back(folder);
   }
   // In the first run of a suite, their test may be still to come. A test that has found its own

@@ -81,8 +81,7 @@ std::string test_folder_name(const std::string& test_name) {
   return name;
 }
 
-TestPlaces::TestPlaces(const NamedTest& test)
-    : name_(test.name), former_name_(test.former_name.empty() ? test.name : test.former_name) {
+TestPlaces::TestPlaces(const NamedTest& test) : name_(test.name) {
   std::error_code error;
   top_ = package_ = current_ = fs::current_path(error);
   const fs::path root = fs::canonical(test.root, error);
@@ -98,12 +97,7 @@ std::string TestPlaces::corpus() const {
   return (package_ / kKeptFailures).lexically_proximate(current_);
 }
 
-std::vector<std::string> TestPlaces::kept_folders() const {
-  std::vector<std::string> folders{corpus() + '/' + test_folder_name(name_)};
-  const std::string former = std::string(kKeptFailures) + '/' + test_folder_name(former_name_);
-  if (former != folders.front()) folders.push_back(former);
-  return folders;
-}
+std::string TestPlaces::kept_folder() const { return corpus() + '/' + test_folder_name(name_); }
 
 std::string TestPlaces::top_out() const {
   return (top_ / kDefaultTestOut).lexically_proximate(current_);

@@ -25,8 +25,8 @@ class TestPlaces {
 
   [[nodiscard]] std::string package() const;
   [[nodiscard]] std::string corpus() const;
-  /// The folders with the test's kept failures, including those where earlier releases had them.
-  [[nodiscard]] std::vector<std::string> kept_folders() const;
+  /// The folder with the test's kept failures.
+  [[nodiscard]] std::string kept_folder() const;
   /// The default output folder, and the package's part of it.
   [[nodiscard]] std::string top_out() const;
   [[nodiscard]] std::string out() const;
@@ -39,7 +39,6 @@ class TestPlaces {
 
  private:
   std::string name_;
-  std::string former_name_;
   std::filesystem::path current_{};
   std::filesystem::path package_{};
   std::filesystem::path top_{};

@@ -140,7 +140,7 @@ Skeleton go_test_skeleton(const fs::path& project, const std::string& library) {
         top.filename() == kGoTestFolder
             ? ""
             : "# With this test, go mod tidy fails in any project that imports your module; see "
-              "docs/reference/go-and-rust.md\n";
+              "docs/reference/go.md#the-tests-module\n";
     return {{{kGoTestFile, go_test_text(package.name, "")}},
             warning + go_test_steps(module, library)};
   }

@@ -3,6 +3,8 @@
 #include <string>
 #include <string_view>
 
+#include "harness/support/refusal.h"
+
 namespace causalcheck {
 
 /// "0.1.0"
@@ -14,5 +16,8 @@ namespace causalcheck {
 
 /// "causalcheck 0.1.0 (97628e6c41d0)"
 [[nodiscard]] std::string program_and_version();
+
+/// Errors: a library of `version` is of another release. Those of 0.3 and before may name none.
+[[nodiscard]] Attempt<void> check_library_version(std::string_view version);
 
 }  // namespace causalcheck

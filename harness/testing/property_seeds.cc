@@ -45,8 +45,7 @@ std::string test_property(const std::string& test, const std::string& start, std
       variables->out.empty() ? BackendTestOptions().out : variables->out;
   std::string name = test;
   std::ranges::replace(name, '/', '_');
-  std::string file = name + ".seed";  // earlier versions saved any name
-  if (!std::ifstream(start / out / file)) file = uploadable_name(name) + ".seed";
+  const std::string file = uploadable_name(name) + ".seed";
   const std::string shown = out / file;
 
   PropertyCheck last;

@@ -16,7 +16,7 @@ import (
 )
 
 // Version is that of this library. The program has to be of the same release, or a later one.
-const Version = "0.3.0"
+const Version = "0.4.0"
 
 const (
 	exitSkipped    = 77
@@ -112,11 +112,6 @@ func runProgram(t *testing.T, options Options) (summary, warning string, err err
 	}
 	collectCoverage(t, command)
 	err = runBeforeTimeout(t, command)
-	// A program of version 0.1 refuses the first flag.
-	refusal := stderr.String()
-	if err != nil && (strings.Contains(refusal, "unknown command 'test'") || strings.Contains(refusal, "--language")) {
-		err = errors.New("the program " + program + " is older than the library, which needs version " + Version)
-	}
 	return stdout.String(), stderr.String(), err
 }
 

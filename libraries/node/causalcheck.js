@@ -79,6 +79,7 @@ function replicaOf(store, node) {
 }
 
 /** The fields of `hello` in the exec protocol. */
+const VERSION = '0.4.0';
 const FIELDS = ['consistency', 'claims', 'waived', 'offers', 'level', 'scope', 'retries', 'slots', 'reads', 'keeps', 'deletes', 'revisions',
                 'powers', 'concurrency', 'lag_ms', 'nodes', 'replicas', 'failover_ms', 'reads_nodes', 'process_per_client',
                 'in_turn', 'push', 'protocol', 'folder', 'closes', 'turns', 'lock_step', 'pairs_clients', 'transact_any_order',
@@ -185,14 +186,14 @@ function declared(store, declaration) {
   if ('put' in store && 'get' in store) {
     // What the protocol assumes of keys without revisions. The other two session guarantees need a whole log.
     const claims = declaration.slots && !declaration.consistency ? {claims: ['read-your-writes', 'monotonic-reads']} : {};
-    return {protocol: 2, keeps: 'latest', deletes: store.delete ? 'nothing' : 'none', powers, ...claims};
+    return {protocol: 2, library: VERSION, keeps: 'latest', deletes: store.delete ? 'nothing' : 'none', powers, ...claims};
   }
   if ('commit' in store && 'read' in store) {
     // Topics are followed one by one, so a feed says nothing of the order across them.
     const reads = declaration.reads ?? (store.subscribe || declaration.slots === 'none' ? 'feed' : 'latest');
     const feed = reads === 'feed' ? {reads, scope: 'topic'} : {};
     const keeps = reads === 'latest' && declaration.slots === 'none' ? 'latest' : 'log';
-    return {protocol: 2, slots: 'contiguous', level: 'total', deletes: 'none', keeps, powers, ...feed};
+    return {protocol: 2, library: VERSION, slots: 'contiguous', level: 'total', deletes: 'none', keeps, powers, ...feed};
   }
   throw new TypeError('serve(new MyStore()) needs an object with put and get, or with commit and read');
 }

@@ -85,7 +85,7 @@ function exitAfterHooks(root) {
 /** @param {string} title @param {string} entry the test file */
 function identify(title, entry) {
   const file = fs.existsSync(entry) ? fs.realpathSync(entry) : entry, root = packageRoot(file, start);
-  return {root, name: `${path.relative(root, file)} > ${title}`, formerName: `${path.relative(start, entry)} > ${title}`};
+  return {root, name: `${path.relative(root, file)} > ${title}`};
 }
 
 /** @param {string} selected the name of the outermost test, since the runner does not enter one that it filters out @param {string} entry */

@@ -1,6 +1,6 @@
 // What the tests of node:test, Vitest and Jest share. A test runs `causalcheck test`, which starts that test again to serve the table.
 'use strict';
-const {spawn, spawnSync} = require('node:child_process');
+const {spawn} = require('node:child_process');
 const {once} = require('node:events');
 const fs = require('node:fs');
 const os = require('node:os');
@@ -17,7 +17,6 @@ const {Skip, strays, userFrames} = require('./api-errors.js');
 /**
  * @typedef {object} Test
  * @property {string} name
- * @property {string} [formerName] as version 0.1 named it
  * @property {string} root the folder of its package
  * @property {string} start the folder in which the runner was started
  * @property {Place} [place] where the user has declared it
@@ -74,12 +73,12 @@ function flagsOf(options) {
 }
 
 /** @param {Test} test @param {TestOptions} options */
-async function runProgram({name, formerName = name, root, start, place, again, command, build, env, signal}, options) {
+async function runProgram({name, root, start, place, again, command, build, env, signal}, options) {
   signal?.throwIfAborted();
   const program = base._program();
   const {version} = JSON.parse(fs.readFileSync(`${__dirname}/package.json`, 'utf8'));
   const words = ['test', `--name=${name}`, `--again=${shellCommand(again, start)}`, `--library-version=${version}`, '--language=node',
-                 `--root=${root}`, '--reports-verdict', ...(formerName === name ? [] : [`--former-name=${formerName}`]),
+                 `--root=${root}`, '--reports-verdict',
                  ...buildWords(build, start, root).map((word) => `--build=${word}`)];
   const child = spawn(program, [...words, ...flagsOf(options), '--', ...command], {
     stdio: process.env.CAUSALCHECK_DEBUG ? ['inherit', 'pipe', 'inherit'] : ['ignore', 'pipe', 'pipe'],
@@ -94,16 +93,7 @@ async function runProgram({name, formerName = name, root, start, place, again, c
   });
   if (code === 0 || code === EXIT_SKIPPED) return {isSkipped: code !== 0, summary: message.trimEnd(), warning: errors.trimEnd()};
   if (killedBy) errors += `${program} was ended by ${killedBy}`;
-  else if (!message && isOlder(program, version)) {
-    errors = `the test's library has version ${version}, but ${program} is older. Install both from one release`;
-  }
   throw errorAt((message + errors).trimEnd(), place);
-}
-
-/** @param {string} program @param {string} version */
-function isOlder(program, version) {
-  const [own] = /^\d+\.\d+/.exec(spawnSync(program, ['--version'], {encoding: 'utf8'}).stdout) ?? [];
-  return own !== undefined && own.localeCompare(version.split('.', 2).join('.'), 'en', {numeric: true}) < 0;
 }
 
 /** Runs the campaign. Returns what was checked, or throws the counterexample. @param {Test} test @param {TestOptions} options */

@@ -94,12 +94,12 @@ export function test(title, make, {vitestFlags, ...options} = {}) {
   const place = callerPlace();
   register(title, {timeout: 0, ...(served && {retry: 0, repeats: 0})}, async (/** @type {any} */ context) => {
     const {task, signal} = context, start = folderOfProcess(mainProcess), root = packageRoot(task.file.filepath, start);
-    const name = nameOf(task, path.relative(root, task.file.filepath)), formerName = nameOf(task);
-    if (testsIn(task.file).filter((other) => nameOf(other) === formerName).length > 1) throw duplicateName(name, place);
+    const name = nameOf(task, path.relative(root, task.file.filepath));
+    if (testsIn(task.file).filter((other) => nameOf(other) === nameOf(task)).length > 1) throw duplicateName(name, place);
     context.expect(name).toBeTruthy();  // a project may demand an assertion of each test
     if (served) return served === name ? serveInWorker(make, options, context) : undefined;
     const {isSkipped, summary, warning} =
-      await runCampaign({name, formerName, root, start, place, signal, ...commandsFor(task, start, vitestFlags)}, options);
+      await runCampaign({name, root, start, place, signal, ...commandsFor(task, start, vitestFlags)}, options);
     // Some reporters hide the console of a test that passes.
     if (warning) process.stderr.write(`${name}\n${warning}\n`);
     return isSkipped ? context.skip(summary) : console.log(summary);

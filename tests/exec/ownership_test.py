@@ -146,7 +146,7 @@ class Campaigns(OwnershipTest):
             with self.subTest(options):
                 self.write("rows", json.dumps(rows))
                 self.adapter(make, options)
-                self.assertRegex(json.dumps(self.fuzz("--runs 12")["not_tested"]), "clear.*disposable")
+                self.assertRegex(json.dumps(self.fuzz("--runs 12 --faults none")["not_tested"]), "clear.*disposable")
                 self.assertLessEqual(rows.items(), json.loads(self.read("rows")).items())
 
     def test_each_choice_is_probed_for_data_that_outlive_its_store(self) -> None:
@@ -161,7 +161,7 @@ class Campaigns(OwnershipTest):
             with self.subTest(make=make, options=options):
                 self.write("rows", json.dumps(mine := {key: value for key, value in rows.items() if len(key) > 1}))
                 self.adapter(make, options)
-                self.sh(f"causalcheck fuzz 'exec:node adapter.js' --seed 1 --jobs 1 --runs 25 {FIND_ONLY} || [ $? -lt 3 ]")
+                self.sh(f"causalcheck fuzz 'exec:node adapter.js' --seed 1 --jobs 1 --runs 25 --faults none {FIND_ONLY} || [ $? -lt 3 ]")
                 self.assertLessEqual(mine.items(), json.loads(self.read("rows")).items())
 
     def test_a_store_outside_its_folder_is_closed_and_never_killed(self) -> None:
@@ -206,7 +206,7 @@ class Campaigns(OwnershipTest):
         self.adapter("({draw, folder}) => { const file = `${folder}/${draw('name', ['a', 'b'])}`; "
                      "const map = new Map(fs.existsSync(file) ? JSON.parse(fs.readFileSync(file)) : []); "
                      "return {...unlisted(map), close: () => fs.writeFileSync(file, JSON.stringify([...map]))}; }", "{folder: true}")
-        self.assertNotIn("disposable", json.dumps(self.fuzz("--runs 10")["not_tested"]))
+        self.assertNotIn("disposable", json.dumps(self.fuzz("--runs 10 --faults none")["not_tested"]))
 
     def test_foreign_rows_are_neither_blamed_nor_saved(self) -> None:
         self.adapter("() => saved((map) => ({...fromMap(map, {ranges: ['limit']}), scan: ({limit}) => sorted(map).slice(0, limit), "
@@ -243,12 +243,20 @@ class Campaigns(OwnershipTest):
         self.assertIn("a moved clock", json.dumps(self.fuzz(command="python3 adapter.py")["not_tested"]))
         self.expect_unharmed()
 
-    def test_a_raw_adapter_and_the_guess_of_an_older_library(self) -> None:
+    def test_a_raw_adapter(self) -> None:
         self.write("raw.py", RAW)
-        for said in ([{}, {}], [{"served_by": {"language": "python"}}, {"owned": True}]):
+        for said in ([{}, {}], [{}, {"owned": True}]):
             self.write("said", json.dumps(said))
             result = self.fuzz("--runs 8 --events 30", command='python3 raw.py "$(cat said)"')
             self.assertIn("declare it disposable", json.dumps(result["not_tested"]))
+            self.expect_unharmed()
+
+    def test_a_library_of_another_release_is_refused(self) -> None:
+        self.write("raw.py", RAW)
+        for hello, version in (({"served_by": {"language": "python"}}, "an earlier version"), ({"library": "9.1.0"}, "version 9.1.0")):
+            self.write("said", json.dumps([hello, {}]))
+            said = self.sh("causalcheck fuzz 'exec:python3 raw.py \"$(cat said)\"' --runs 1", 4)
+            self.assertRegex(said, f"the CausalCheck library has {version}, but this program has .* Upgrade")
             self.expect_unharmed()
 
     def test_doctor_sends_no_value_that_ends_a_statement(self) -> None:
@@ -291,26 +299,8 @@ class SavedFailures(OwnershipTest):
         self.assertIn("declare the store disposable", self.run_test(found, 1))
         self.expect_unharmed(self.sh(again, 2, USERS="1") + self.run_test(found, 1, USERS="1", CAUSALCHECK_DISPOSABLE="1"))
 
-        older = json.loads(self.read(f"{found['artifact']}/shrunk/plan.json"))
-        del older["store"]
-        self.write("older.json", json.dumps(older))
-        self.sh("causalcheck replay older.json", 1)
-        self.expect_unharmed(self.sh("causalcheck replay older.json", 2, USERS="1"))
         (self.folder / "bug").unlink()
         self.run_test(found, 0, CAUSALCHECK_DISPOSABLE="1")
-
-    def test_an_older_plan_keeps_its_short_prefix_or_does_not_pass(self) -> None:
-        self.adapter("() => { const map = new Map(process.env.ROW ? [['format', '1']] : []); "
-                     "return {...fromMap(map), put: (k, v) => void (k.length < 9 && bug ? 0 : map.set(k, v))}; }", "{simulate: true}")
-        self.write("bug", "short keys")
-        older = {"format": "causalcheck-plan", "version": 1, "backend": "exec:node adapter.js", "clients": 1, "store": "any", "choices": [],
-                 "script": [{"invoke": "put", "args": ["a", "v1"]}, {"invoke": "get", "args": ["a"]}]}
-        for more, without_row, with_row in (({}, 1, 2), ({"simulation_rules": 2}, 1, 0), ({"long_prefix": True}, 0, 0)):
-            with self.subTest(more):
-                self.write("plan.json", json.dumps(older | more))
-                self.sh("causalcheck replay plan.json", without_row)
-                self.assertEqual("longer prefix" in self.sh("causalcheck replay plan.json", with_row, ROW="1"), with_row == 2)
-        self.fuzz("--runs 5")  # no new run has short keys
 
     def test_a_generated_test_has_its_own_keys_and_removes_them(self) -> None:
         self.adapter("() => saved((map) => ({...fromMap(map), has: (k) => map.has(k) && !bug}))")

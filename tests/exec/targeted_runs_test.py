@@ -124,7 +124,7 @@ class Folders(TargetedRunsTest):
 
     def test_an_unsynced_write_need_not_change_a_file(self) -> None:
         script = [{"invoke": "put", "args": ["a", "1"]}, {"inject": "power-loss"}, {"invoke": "get", "args": ["a"]}]
-        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": self.JOURNAL, "script": script}))
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "backend": self.JOURNAL, "script": script}))
         self.sh("causalcheck replay plan.json --times 1")
 
 
@@ -154,11 +154,6 @@ class Gaps(TargetedRunsTest):
         command = f"fuzz 'exec:python3 -B segments.py %s' --seed 1 --jobs 1 --runs 40 --faults drop-request --strict {FIND_ONLY}"
         self.result(command % "raises", 0)
         self.assertIn("no such segment", self.result(command % "swallows", 1)["violations"][0]["sentence"])
-
-    def test_the_names_of_version_0_1_stay_valid(self) -> None:
-        store = self.table("contract: {}, put: (k, v) => (!v || k.length > 250 || v.length > 5000 ? refuse() : "
-                           "map.set(k, v).size > 2000 && map.delete(map.keys().next().value))")
-        self.fuzz(store, "--runs 2 --strict --untested 2-of-the-unusual-values,2-of-the-keys-of-the-family-long,more-than-500-keys")
 
 
 class Advice(TargetedRunsTest):

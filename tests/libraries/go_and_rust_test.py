@@ -77,10 +77,8 @@ class Shared:
             self.assertRegex(said, "faults .*drop-answer")
             self.assertIn("only once", self.sh(self.command("twice"), self.failure_code, BUG="1"))
 
-        def test_a_missing_or_older_program_is_named(self) -> None:
-            self.use_program("echo \"causalcheck: unknown command 'test'\" >&2; exit 3")
-            for program, advice in ("./missing", "release archive"), ("./program", "older than the library"):
-                self.assertIn(advice, self.sh(self.command("binary"), self.failure_code, CAUSALCHECK=program))
+        def test_a_missing_program_is_named(self) -> None:
+            self.assertIn("release archive", self.sh(self.command("binary"), self.failure_code, CAUSALCHECK="./missing"))
 
 
 class Go(Shared.Library):

@@ -20,16 +20,6 @@ TERMS = {
     "results/power.md": ("PCT", "scheduling strategy", "which client runs next", "detection rate", "bug-free control",
                          "false positive"),
 }
-# The pages and headings below docs/reference that the messages and comments of released versions name.
-RELEASED = """
-    campaigns.md clocks.md clusters.md commands.md cpp.md disks.md#the-page-of-a-power-loss failures.md#the-html-report
-    faults.md#the-tcp-proxy go-and-rust.md guarantees.md#replicated-stores guarantees.md#session-tokens-and-revisions install.md
-    maelstrom.md networks.md#raft networks.md#replay networks.md#the-contract older-adapters.md other-tools.md#formats
-    protocols.md#scenarios simulation.md#every-interleaving simulation.md#small-programs simulation.md#threads-in-turns stores.md
-    sync-engines.md tables.md#contention tables.md#long-lives tables.md#watches tests.md unknown.md virtual-time.md#replay your-data.md
-    ../guide/points.md ../guide/races.md ../spec/exec-protocol.md ../spec/history-format.md ../spec/keys.md ../spec/network-protocol.md
-    ../spec/table-protocol.md#bursts ../spec/table-protocol.md#points ../results/flake.md ../results/power.md
-""".split()
 
 
 def prose(page: pathlib.Path) -> str:
@@ -115,9 +105,6 @@ class Links(unittest.TestCase):
         named = {(str(file), name) for file in files for name in named_pages(file.read_text(errors="replace"))}
         self.assertGreater(len(named), 10)
         self.assertEqual([(file, name) for file, name in named if not leads_somewhere(name, ROOT / "README.md")], [])
-
-    def test_pages_that_released_versions_name_exist(self) -> None:
-        self.assertEqual([link for link in RELEASED if not leads_somewhere(link, ROOT / "docs/reference/tests.md")], [])
 
     def test_a_path_in_two_literals_is_read_whole(self) -> None:
         self.assertEqual(named_pages('f("see docs/a/"\n  "b.md#c-d.");'), ["docs/a/b.md#c-d"])

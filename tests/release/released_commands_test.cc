@@ -33,6 +33,7 @@ const std::string kFifthRelease = kFirstRelease + "/ff7145bf";
 const std::string kSixthRelease = kFirstRelease + "/e4c68c1a";
 const std::string kSeventhRelease = kFirstRelease + "/e0a08147";
 const std::string kEighthRelease = kFirstRelease + "/8a5bf9c6";
+const std::string kNinthRelease = kFirstRelease + "/1e32c665";
 // `simulate` in Node.js needs a package from here, which scripts/setup installs.
 const std::string kNodeModules = CAUSALCHECK_SOURCE_DIR "/tests/simulation/node_modules";
 const std::string kHasVirtualTime = "test $(uname -m) = x86_64 && unshare -Urpfm --mount-proc true";
@@ -95,8 +96,8 @@ Ran run(const Typed& typed, const std::string& folder) {
   const std::string command =
       typed.command.starts_with("$ ") ? typed.command.substr(2) : "causalcheck " + typed.command;
   std::string script = "cd '" + folder + "'; CPP_STORE='" CAUSALCHECK_CPP_STORE "'; ";
-  script += "[ ! -f library.tar.gz ] || tar -xzf library.tar.gz --no-same-owner; ";
-  script += "LIBRARIES='" CAUSALCHECK_SOURCE_DIR "/libraries'; ";
+  script += "LIBRARIES='" CAUSALCHECK_SOURCE_DIR "/libraries'; mkdir library; ";
+  script += R"(ln -s "$LIBRARIES"/* "$LIBRARIES"/python/causalcheck "$LIBRARIES"/node/*.js library; )";
   script += "PATH='" + fs::path(CAUSALCHECK_PROGRAM).parent_path().string() + "':$PATH; ";
   script += "PATH='" + fs::path(CAUSALCHECK_THREADS_STORE).parent_path().string() + "':$PATH; ";
   if (goes_on) {
@@ -237,6 +238,7 @@ INSTANTIATE_TEST_SUITE_P(Fifth, Released, sections_of(kFifthRelease), section_na
 INSTANTIATE_TEST_SUITE_P(Sixth, Released, sections_of(kSixthRelease), section_name);
 INSTANTIATE_TEST_SUITE_P(Seventh, Released, sections_of(kSeventhRelease), section_name);
 INSTANTIATE_TEST_SUITE_P(Eighth, Released, sections_of(kEighthRelease), section_name);
+INSTANTIATE_TEST_SUITE_P(Ninth, Released, sections_of(kNinthRelease), section_name);
 
 class ReleasedBackends : public testing::TestWithParam<std::string> {};
 INSTANTIATE_TEST_SUITE_P(Each, ReleasedBackends,

@@ -56,6 +56,16 @@ bool has_all(const Json& now, const Json& old) {
   return now == old;
 }
 
+/// A plan of version 1 without what version 2 has no place for.
+Json kept_of(Json plan) {
+  for (const char* const member : {"version", "hash", "records_calls", "interrupts_calls", "simulation_rules", "keeps_page_cache", "atomic_sectors", "long_prefix"}) {
+    plan.erase(member);
+  }
+  if (!plan.contains("calls")) return plan;
+  for (Json& call : plan["calls"]) call.erase("before");
+  return plan;
+}
+
 std::vector<Json> json_lines_of(const std::string& text) {
   std::vector<Json> lines;
   std::istringstream all(text);
@@ -66,7 +76,7 @@ std::vector<Json> json_lines_of(const std::string& text) {
 TEST(Released, HistoriesAreReadWhole) {
   for (const std::string& path :
        stored_in({"histories", "runs", "e0d7f7b/runs", "023a68c/runs", "89bfd5b0/runs",
-                  "ff7145bf/runs", "e4c68c1a/runs", "e0a08147/runs", "8a5bf9c6/runs"},
+                  "ff7145bf/runs", "e4c68c1a/runs", "e0a08147/runs", "8a5bf9c6/runs", "1e32c665/runs"},
                  ".jsonl")) {
     SCOPED_TRACE(path);
     const Attempt<HistoryFile> file = read_history(path);
@@ -82,13 +92,17 @@ TEST(Released, HistoriesAreReadWhole) {
 
 TEST(Released, PlansAreReadWhole) {
   std::vector<std::string> paths = stored("plans", ".json");
-  for (const std::string& path : stored("runs", "plan.json")) paths.push_back(path);
+  paths.append_range(stored_in({"runs", "e0d7f7b/runs", "023a68c/runs", "89bfd5b0/runs", "ff7145bf/runs", "e4c68c1a/runs",
+                  "e0a08147/runs", "8a5bf9c6/runs", "1e32c665/runs"}, "plan.json"));
   for (const std::string& path : paths) {
     SCOPED_TRACE(path);
     const Attempt<LoadedPlan> plan = read_plan(path);
     ASSERT_TRUE(plan) << plan.error().text;
     EXPECT_TRUE(plan->as_saved()) << "it is another plan now";
-    EXPECT_TRUE(has_all(Json::parse(plan_to_json(plan->plan)), Json::parse(*read_file(path))));
+    EXPECT_TRUE(plan->upgrade.contains("upgraded from version 1"));
+    const std::string saved_again = plan_to_json(plan->plan);
+    EXPECT_TRUE(has_all(Json::parse(saved_again), kept_of(Json::parse(*read_file(path)))));
+    EXPECT_EQ(parse_plan(saved_again).value().plan, plan->plan);
   }
 }
 
@@ -97,13 +111,15 @@ TEST(Released, EntriesOfACorpusAreReadWhole) {
        stored_in({"corpus", "e0d7f7b/corpus", "023a68c/corpus", "89bfd5b0/corpus",
                   "ff7145bf/corpus", "ff7145bf/project/causalcheck-corpus", "e4c68c1a/corpus",
                   "e4c68c1a/project/causalcheck-corpus", "e0a08147/corpus", "8a5bf9c6/corpus",
-                  "8a5bf9c6/project/causalcheck-corpus"},
+                  "8a5bf9c6/project/causalcheck-corpus", "1e32c665/corpus"},
                  ".json")) {
     SCOPED_TRACE(path);
     const std::string text = read_file(path).value();
     const Attempt<CorpusEntry> entry = parse_corpus_entry(text);
     ASSERT_TRUE(entry) << entry.error().text;
-    EXPECT_TRUE(has_all(Json::parse(corpus_entry_to_json(*entry)), Json::parse(text)));
+    Json old = Json::parse(text);
+    if (old.contains("plan")) old["plan"] = kept_of(old["plan"]);
+    EXPECT_TRUE(has_all(Json::parse(corpus_entry_to_json(*entry)), old));
   }
 }
 
@@ -125,18 +141,6 @@ TEST(Released, ADamagedRunInAnEntryOfACorpusIsRefused) {
               std::string::npos);
   }
   EXPECT_GT(with_runs, 0);
-}
-
-TEST(Released, PlansKeepTheirBytes) {
-  for (const std::string& path :
-       stored_in({"e0d7f7b/runs", "023a68c/runs", "89bfd5b0/runs", "ff7145bf/runs", "e4c68c1a/runs",
-                  "e0a08147/runs", "8a5bf9c6/runs"},
-                 "plan.json")) {
-    const Attempt<LoadedPlan> plan = read_plan(path);
-    ASSERT_TRUE(plan) << plan.error().text;
-    EXPECT_TRUE(plan->as_saved()) << path;
-    EXPECT_EQ(plan_to_json(plan->plan), read_file(path).value());
-  }
 }
 
 TEST(Released, FilesOfSyncEnginesKeepTheirBytes) {

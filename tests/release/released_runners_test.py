@@ -1,4 +1,4 @@
-"""The tests and kept failures in fixtures/release/*/project, in each runner, on the released and on the current library."""
+"""The tests and kept failures in fixtures/release/*/project, in each runner."""
 
 import os
 import shutil
@@ -11,29 +11,23 @@ RELEASES = SOURCE / "fixtures/release"
 
 
 class Runners(ProgramTest):
-    # The first release has the project.
-    releases, failure, cpp_test = ("ff7145bf",), "size() returned 0", "Rows.Hold"
+    release, failure, cpp_test = "ff7145bf", "size() returned 0", "Rows.Hold"
 
-    def expect_guarded(self, command: str, failure_code: int = 1, is_linked: bool = False) -> None:
-        home = self.folder
+    def expect_guarded(self, command: str, failure_code: int = 1) -> None:
         self.env |= ENV | {"NO_COLOR": "1", "PYTHONPATH": "../library/python", "CAUSALCHECK_SEED": "1", "CAUSALCHECK_RUNS": "30"}
-        for library in ("current",) if is_linked else (*self.releases, "current"):
-            with self.subTest(library):
-                self.folder = shutil.copytree(RELEASES / self.releases[0] / "project", home / library / "project", copy_function=shutil.copy)
-                if library == "current":
-                    shutil.copytree(SOURCE / "libraries", self.folder.parent / "library", copy_function=shutil.copy)
-                else:
-                    self.sh(f"tar -xmzf '{RELEASES / library}/library.tar.gz' --no-same-owner -C ..")
-                self.sh(f"mkdir node_modules; cp -r ../library/node node_modules/causalcheck; ln -s '{RUNNER_MODULES}'/{{.bin,vitest}} node_modules")
-                said = self.sh(command, failure_code, BUG="1")
-                self.assertIn(self.failure, said)
-                self.assertIn("CAUSALCHECK_REPLAY=causalcheck-corpus/", said)
-                said = self.sh(command)
-                self.assertIn("passes now: causalcheck-corpus/", said)
-                self.assertNotIn("warning: the kept failures", said)
+        shutil.copytree(SOURCE / "libraries", self.folder / "library", copy_function=shutil.copy)
+        self.folder = shutil.copytree(RELEASES / self.release / "project", self.folder / "project", copy_function=shutil.copy)
+        self.sh(f"mkdir node_modules; cp -r ../library/node node_modules/causalcheck; ln -s '{RUNNER_MODULES}'/{{.bin,vitest}} node_modules")
+        said = self.sh(command, failure_code, BUG="1")
+        self.assertIn(self.failure, said)
+        self.assertIn("CAUSALCHECK_REPLAY=causalcheck-corpus/", said)
+        said = self.sh(command)
+        self.assertIn("passes now: causalcheck-corpus/", said)
+        self.assertIn("upgraded from version 1", said)
+        self.assertNotIn("warning: the kept failures", said)
 
     def test_googletest(self) -> None:
-        self.expect_guarded(f"{os.environ['NAMED_STORE']} --gtest_filter={self.cpp_test}", is_linked=True)
+        self.expect_guarded(f"{os.environ['NAMED_STORE']} --gtest_filter={self.cpp_test}")
 
     def test_node(self) -> None:
         self.needs(shutil.which("node"), "node")
@@ -57,8 +51,8 @@ class Runners(ProgramTest):
 
 
 class StrictNodes(Runners):
-    releases, failure, cpp_test = ("e4c68c1a", "e0a08147"), "happened before it", "Replicas.Hold"
+    release, failure, cpp_test = "e4c68c1a", "happened before it", "Replicas.Hold"
 
 
 class Points(Runners):
-    releases, failure, cpp_test = ("8a5bf9c6",), 'buggify("write fails")', "Points.Hold"
+    release, failure, cpp_test = "8a5bf9c6", 'buggify("write fails")', "Points.Hold"

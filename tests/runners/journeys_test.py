@@ -136,7 +136,7 @@ class Pytest(Shared.Journey):
     def test_the_wheel_brings_the_program(self) -> None:
         self.write("archive/bin/causalcheck", f"#!/bin/sh\necho $1 >>used; exec '{shutil.which('causalcheck')}' \"$@\"")
         self.sh(f"""chmod +x archive/bin/causalcheck
-            '{SOURCE}/packaging/make-wheel' '{SOURCE}/libraries/python/causalcheck' archive 0.3.0 .""")
+            '{SOURCE}/packaging/make-wheel' '{SOURCE}/libraries/python/causalcheck' archive 0.4.0 .""")
         install_with_pip(self, "./causalcheck-*.whl")
         self.sh("causalcheck new-adapter kv --kind test --language python")
         self.sh(".venv/bin/python3 -m pytest", PATH="/usr/bin:/bin", CAUSALCHECK_SEED="1", CAUSALCHECK_RUNS="100")

@@ -25,6 +25,7 @@
 #include "harness/support/secrets.h"
 #include "harness/support/text/base64.h"
 #include "harness/support/text/slips.h"
+#include "harness/support/version.h"
 #include "harness/workload/table/network/network_offer.h"
 #include "harness/workload/table/offer.h"
 
@@ -149,7 +150,7 @@ Declaration promises_in(const JsonNode& line, Declaration d) {
   return d;
 }
 
-/// The offer of a table whose nodes can be read alone. An older program does that only in cascades.
+/// The offer of a table whose nodes can be read alone. Without `getAt`, only cascades do that.
 Datum with_node_reads(const Datum& offer, const std::vector<std::string>& nodes) {
   if (!offer["reads_nodes"].is_true()) return offer.with("needs_cascades", Datum::of_boolean(true));
   std::vector<Datum> names;
@@ -220,7 +221,6 @@ ExecHello hello_in_line(const JsonNode& line) {
   if (line["untested"].parsed().is_array()) line["untested"].read(hello.gaps.untested);
   line.given("store_methods").read(hello.gaps.store_methods);
   hello.sessions.transactions.any_order = line[std::string(kTransactAnyOrder)].parsed() == true;
-  // An earlier program may have a field of its own with this name.
   if (line["api"].parsed().contains("verbs")) {
     hello.api =
         datum_of(line["api"].parsed())
@@ -233,10 +233,6 @@ ExecHello hello_in_line(const JsonNode& line) {
     if (hello.lock_step != nullptr) {
       hello.api = hello.api.with("bursts", {})
                       .with("storage_calls", Datum::of_boolean(!hello.lock_step->faults.empty()));
-    }
-    // From a library `owned` may be a guess. In any other program the user has written it.
-    if (hello.served_by.language.empty() && hello.api["disposable"].is_null()) {
-      hello.api = hello.api.with("disposable", hello.api["owned"]);
     }
     if (hello.declared.promises.slots != Slots::kNone) {
       hello.api = hello.api.with("revisions", Datum::of_boolean(true));
@@ -390,12 +386,12 @@ std::string open_line(const ExecCall& call, const ClientInfo& client, const Resu
 
 std::string call_line(const ExecCall& id, const Call& call) {
   const VerbRow& row = row_of(call.verb);
-  if (row.takes == VerbTakes::kKeys) {
-    std::vector<std::string_view> topics;
-    for (const CallStep& step : call.steps) topics.push_back(step.topic);
-    return topics_line(id, row.request, topics);
-  }
   JsonWriter out = begin_request(id, row.request);
+  if (row.takes == VerbTakes::kKeys) {
+    out.key("topics").open('[');
+    for (const CallStep& step : call.steps) out.text(step.topic);
+    out.close(']');
+  }
   if (row.takes == VerbTakes::kKey) write_call_step(out, call.steps[0]);
   if (row.takes == VerbTakes::kSteps) {
     out.key("steps").open('[');
@@ -409,48 +405,6 @@ std::string call_line(const ExecCall& id, const Call& call) {
   if (call.verb == Verb::kPutIf) write_entry(out.key("if"), call.expected);
   if (call.verb == Verb::kPutExpiring) out.key("ttl_ms").number(call.ttl.count());
   return finish_line(out);
-}
-
-std::string topics_line(const ExecCall& call, std::string_view op,
-                        const std::vector<std::string_view>& topics) {
-  JsonWriter out = begin_request(call, op);
-  out.key("topics").open('[');
-  for (const std::string_view topic : topics) out.text(topic);
-  out.close(']');
-  return finish_line(out);
-}
-
-std::string commit_line(const ExecCall& call, const Message& message) {
-  return call_line(call, write_call(Verb::kPut, message));
-}
-
-std::string commit_if_line(const ExecCall& call, const Message& message, const Entry* expected) {
-  Call put = write_call(Verb::kPutIf, message);
-  put.expected = expected;
-  return call_line(call, put);
-}
-
-std::string poll_line(const ExecCall& call, std::string_view topic) {
-  return call_line(call, read_call(Verb::kGet, {topic}));
-}
-
-std::string poll_all_line(const ExecCall& call, const std::vector<std::string_view>& topics) {
-  return topics_line(call, kPollAll, topics);
-}
-
-std::string notified_line(const ExecCall& call, std::string_view topic) {
-  return call_line(call, read_call(Verb::kNotified, {topic}));
-}
-
-std::string expiring_line(const ExecCall& call, const Message& message,
-                          std::chrono::milliseconds ttl) {
-  Call put = write_call(Verb::kPutExpiring, message);
-  put.ttl = ttl;
-  return call_line(call, put);
-}
-
-std::string transact_line(const ExecCall& call, const std::vector<TransactionStep>& steps) {
-  return call_line(call, transaction_call(steps));
 }
 
 std::string drain_line(const ExecCall& call, std::string_view topic, std::string_view node) {
@@ -477,6 +431,10 @@ Attempt<ExecFrame> parse_frame(std::string_view line) {
   if (std::optional<ExecFrame> frame = api_frame_in(line)) return *std::move(frame);
   const json parsed = parse_adapter_line(line);
   if (!parsed.is_object()) return Refusal::because("expected one JSON object on a line of its own");
+  if (parsed.contains("protocol") && (parsed.contains("served_by") || parsed.contains("library"))) {
+    const Datum version = datum_of(parsed.value("library", json()));
+    if (const auto fits = check_library_version(version.text()); !fits) return fits.error();
+  }
   ExecFrame frame;
   const auto read = read_json_node(parsed, [&](const JsonNode& node) { frame = frame_of(node); });
   if (!read) return read.error();

@@ -20,6 +20,7 @@
 #include "harness/formats/json/packed_data.h"
 #include "harness/run/record/call_session.h"
 #include "harness/support/text/base64.h"
+#include "harness/support/version.h"
 #include "harness/workload/plan/script_rules.h"
 
 namespace causalcheck {
@@ -254,6 +255,7 @@ std::string hello_answer(std::uint64_t id, const ExecHello& hello) {
   if (hello.key_separator) append_member(line, "key_separator", *hello.key_separator);
   if (!hello.api.is_null()) line += R"(,"new_store_each_run":true,"api":)" + hello.api.json();
   if (const ServedStore& by = hello.served_by; !by.language.empty()) {
+    append_member(line, "library", program_version());
     line += ",\"served_by\":" +
             Datum::of_object({{"language", by.language}, {"given", by.given}}).json();
   }

@@ -58,7 +58,7 @@ void probe_store(ExecChannel& channel, std::chrono::nanoseconds start_time, Exec
   }
   offer = offer.with("probes", {})
               .with("apart", Datum::of_boolean(is_apart))
-              .with("owned", Datum::of_boolean(is_apart && said.is_owned));
+              .with("owned", Datum::of_boolean(is_apart && said.is_disposable));
   hello.declared.starts_afresh = is_apart;
 }
 

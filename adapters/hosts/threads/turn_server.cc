@@ -35,6 +35,7 @@
 #include "harness/formats/json/json_datum.h"
 #include "harness/formats/json/json_text.h"
 #include "harness/support/current_exception.h"
+#include "harness/support/version.h"
 #include "harness/workload/plan/split_mix.h"
 #include "harness/workload/table/arguments.h"
 
@@ -188,6 +189,7 @@ class TurnServer {
     nlohmann::json answer = parse_json_or_throw(take_answers());
     answer["folder"] = true;
     answer["closes"] = !answer.contains("api") || !answer["api"].contains("in_memory");
+    answer["library"] = program_version();
     answer["served_by"] = {{"language", declared_.by.language}, {"given", declared_.by.given}};
     answer["detects_corruption"] = declared_.detects_corruption;
     answer["lock_step"] = {{"version", 1},

@@ -38,27 +38,11 @@ struct TestArguments {
   std::string library_version{};
   std::string language{};
   std::string root{};
-  std::string former_name{};
   std::vector<std::string> build{};
   bool reports_verdict = false;
   std::vector<std::string> program{};
   FuzzArguments fuzz{};
 };
-
-std::string_view major_and_minor(std::string_view version) {
-  return version.substr(0, version.find('.', version.find('.') + 1));
-}
-
-/// The program serves the libraries of its own version and of all earlier ones.
-Attempt<void> check_library_version(const std::string& version) {
-  const std::string given(major_and_minor(version));
-  const std::string own(major_and_minor(program_version()));
-  if (::strverscmp(given.c_str(), own.c_str()) <= 0) return {};
-  return Refusal::because(fmt::format(
-      "the test's library has version {}, but this program has version {}. Install both from one "
-      "release, or set CAUSALCHECK to the path of a program of version {}",
-      version, program_version(), given));
-}
 
 /// The shell command that starts the test as an adapter. It moves the protocol to descriptors 3 and
 /// 4, so that the runner and a debugger keep the standard streams.
@@ -110,17 +94,21 @@ bool prints_skip(const NamedTest& test) {
 }
 
 ExitCode run_test(const TestArguments& a) {
-  if (const auto fits = check_library_version(a.library_version); !fits) {
+  if (const auto fits = check_library_version(a.library_version);
+      !fits && !a.library_version.empty()) {
     return refuse(fits.error().text);
   }
   if (a.name.empty()) return refuse("--name: a test needs a name");
   if (a.fuzz.corpus.starts_with("s3://")) return refuse("--corpus: a test needs a directory");
   const Attempt<TestVariables> variables = read_test_variables();
   if (!variables) return refuse(variables.error().text);
-  const NamedTest test{a.name,     mask_secrets(a.again),
-                       *variables, a.fuzz.corpus,
-                       a.root,     a.former_name,
-                       a.build,    a.reports_verdict ? std::make_shared<RunnerReport>() : nullptr};
+  const NamedTest test{a.name,
+                       mask_secrets(a.again),
+                       *variables,
+                       a.fuzz.corpus,
+                       a.root,
+                       a.build,
+                       a.reports_verdict ? std::make_shared<RunnerReport>() : nullptr};
   const FuzzArguments flags = flags_of_test(a, *variables);
   Attempt<CampaignOptions> asked = campaign_of(flags);
   if (!asked) return refuse(asked.error().text);
@@ -180,14 +168,12 @@ void add_test(CLI::App& program, Action& action) {
       ->type_name("COMMAND");
   command
       ->add_option("--library-version", a->library_version,
-                   "Version of the library. It must not be newer than the program")
+                   "Version of the library. It has to be of the same release as the program")
       ->type_name("VERSION");
   command->add_option("--language", a->language, "Language of the test, for lines to paste into it")
       ->type_name("node|python|go|rust|cpp");
   command->add_option("--root", a->root, "Directory of the test's package, with its kept failures")
       ->type_name("DIR");
-  command->add_option("--former-name", a->former_name, "Name that an earlier library gave the test")
-      ->type_name("NAME");
   command
       ->add_option("--build", a->build,
                    "A flag or feature that selects the code under test; repeatable")

@@ -28,7 +28,6 @@ std::string gap_lines(const CampaignOptions& campaign, const CampaignSummary& su
   for (const Untested& line : undeclared_gaps(summary)) text += "  " + opening_lines(line.text, 1);
   if (text.empty()) return {};
   const std::vector<std::string> ids = gaps_to_declare(summary);
-  // A library of version 0.1 names no language, and may lack the option.
   if (campaign.language.empty()) {
     return text + fmt::format("To accept that, add to the contract:\n  untested: [\"{}\"]\n",
                               fmt::join(ids, R"(", ")"));

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 __all__ = ["Keys", "Log", "Rejected", "Undecodable", "assert_conforms", "assert_holds", "nodes", "serve", "serve_async",
            "serve_folder"]
-__version__ = "0.3.0"
+__version__ = "0.4.0"
 
 _Json = dict[str, Any]
 _Value = Union[str, bytes]
@@ -297,13 +297,13 @@ def _declared(store: object, declaration: _Json) -> _Json:
         reads = declaration.get("reads", "feed" if _has(store, "subscribe") or declaration.get("slots") == "none" else "")
         feed = {"reads": reads, "scope": "topic"} if reads == "feed" else {}
         keeps = "latest" if reads == "latest" and declaration.get("slots") == "none" else "log"
-        return {"protocol": 2, "slots": "contiguous", "level": "total", "deletes": "none", "keeps": keeps,
+        return {"protocol": 2, "library": __version__, "slots": "contiguous", "level": "total", "deletes": "none", "keeps": keeps,
                 "powers": powers, **feed}
     powers += sorted({power for method, power in _KEY_POWERS.items() if _has(store, method)})
     deletes = "nothing" if _has(store, "delete") else "none"
     # What the protocol assumes of keys without revisions. The other two session guarantees need a whole log.
     claims = {"claims": ["read-your-writes", "monotonic-reads"]} if "slots" in declaration and "consistency" not in declaration else {}
-    return {"protocol": 2, "keeps": "latest", "deletes": deletes, "powers": powers, **claims}
+    return {"protocol": 2, "library": __version__, "keeps": "latest", "deletes": deletes, "powers": powers, **claims}
 
 
 def nodes(role: str = "") -> list[str]:

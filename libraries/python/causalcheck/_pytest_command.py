@@ -123,7 +123,5 @@ class Invocation:
 
     def test_flags(self) -> list[str]:
         """The flags of `causalcheck test` that identify the test."""
-        name = self.name_from(self.root)
-        former = [] if name == self.node.nodeid else [f"--former-name={self.node.nodeid}"]
-        return [f"--name={name}", *former, f"--root={self.root}", f"--again={self.again()}",
+        return [f"--name={self.name_from(self.root)}", f"--root={self.root}", f"--again={self.again()}",
                 *(f"--build={word}" for word in sorted(self.build_words()))]

@@ -6,7 +6,6 @@ import functools
 import inspect
 import json
 import os
-import re
 import subprocess
 import sys
 import tempfile
@@ -58,12 +57,6 @@ def _run_program(command: Sequence[str], directory: os.PathLike[str], parent: Ma
     return program.returncode, message, errors or ""
 
 
-def _is_older(program: str) -> bool:
-    said = subprocess.run([program, "--version"], capture_output=True, text=True, check=False).stdout
-    found = re.match(r"(\d+)\.(\d+)", said)
-    return found is not None and [*map(int, found.groups())] < [*map(int, __version__.split(".")[:2])]
-
-
 def _run_campaign(node: Any, flags: Sequence[str]) -> tuple[int, str, str]:
     invocation, program = Invocation(node), _installed_program()
     words = ["test", *invocation.test_flags(), f"--library-version={__version__}", "--language=python", "--reports-verdict"]
@@ -73,8 +66,6 @@ def _run_campaign(node: Any, flags: Sequence[str]) -> tuple[int, str, str]:
         add_coverage(folder)
     if code < 0:
         errors += f"{program} was ended by signal {-code}"
-    elif code and not message and _is_older(program):
-        errors = f"the test's library has version {__version__}, but {program} is older. Install both from one release"
     return code, message, errors
 
 

@@ -112,8 +112,6 @@ impl Campaign<'_> {
         } else if self.reports_verdict && mentions("test did not panic as expected") {
             // #[should_panic] is about the result of the check, which only this process has.
             Self { reports_verdict: false, ..self }.run()
-        } else if warning.contains("unknown command 'test'") || warning.contains("--language") {
-            Err(format!("the program {program} is older than the library, which needs version {VERSION}").into())
         } else {
             Err(format!("{summary}{warning}({status})").into())
         }

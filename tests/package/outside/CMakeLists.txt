@@ -11,7 +11,7 @@ target_link_libraries(suite_test PRIVATE causalcheck::adapters causalcheck::rapi
 gtest_discover_tests(suite_test)
 
 # Every component is there, and every installed header compiles.
-find_package(CausalCheck 0.3 REQUIRED COMPONENTS
+find_package(CausalCheck 0.4 REQUIRED COMPONENTS
   adapters checker folder gtest harness rapidcheck threads store_scripts store_test)
 get_directory_property(targets IMPORTED_TARGETS)
 list(FILTER targets INCLUDE REGEX "^causalcheck::")
