@@ -135,11 +135,13 @@ bool has_filled_store(std::size_t index, const History& history) {
 
 bool may_refuse(std::size_t index, const History& history) {
   const ApiReply& reply = history.api_calls[index].reply;
-  const bool is_mistake = reply.facts && class_of_error(*reply.facts) == ErrorClass::kMistake;
+  const auto is_mistake = [&reply] {
+    return reply.facts && class_of_error(*reply.facts) == ErrorClass::kMistake;
+  };
   return may_meet_other_type(index, history) ||
          (reply.fatal == FatalEnd::kNone && !is_defect(reply) &&
           (meets_closed_store(index, history) ||
-           (has_huge_value(history.api_calls[index].invocation) && !is_mistake))) ||
+           (has_huge_value(history.api_calls[index].invocation) && !is_mistake()))) ||
          (reply.status == ApiReply::Status::kThrew && !is_defect(reply) &&
           (is_huge_write(index, history) || has_filled_store(index, history) ||
            follows_failed_step(index, history)));

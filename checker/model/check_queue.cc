@@ -125,8 +125,7 @@ class QueueCheck {
       Position& done = done_.emplace_back(kNever);
       for (const Delivery& one : message.deliveries) {
         const ApiCall* const last = acks_ ? one.ack : &calls_[one.call];
-        if (last != nullptr && last->reply.is_ok() &&
-            !has_release(calls_[one.call].start, last->end))
+        if (last != nullptr && last->reply.is_ok() && !may_be_late(*last, one))
           done = std::min(done, last->end);
       }
     }
@@ -162,15 +161,23 @@ class QueueCheck {
     return first_lost_drain_ < call.end ? messages_.size() : count_below(lost_dequeues_, call.end);
   }
 
+  /// Whether the message of `delivery` may have gone back to the queue before `ack` returned.
+  [[nodiscard]] bool may_be_late(const ApiCall& ack, const Delivery& delivery) const {
+    const ApiCall& taken = calls_[delivery.call];
+    return has_release(taken.start, ack.end) ||
+           (acks_ && redelivery_ms_ > 0 &&
+            ack.reply.returned_ms - taken.reply.called_ms >= redelivery_ms_);
+  }
+
   /// Whether `first` gave its message back before `again` returned, or may have.
   [[nodiscard]] bool may_have_returned(const Delivery& first, const Delivery& again) const {
-    const Position from = calls_[first.call].start;
     const Position to = calls_[again.call].end;
     if (has_fault_before(to)) return true;
     if (!acks_) return false;
     const bool is_acked = first.ack != nullptr && first.ack->reply.is_ok() &&
                           (first.ack->end < calls_[again.call].start || first.call == again.call);
-    if (has_release(from, is_acked ? first.ack->end : to)) return true;
+    if (is_acked ? may_be_late(*first.ack, first) : has_release(calls_[first.call].start, to))
+      return true;
     return !is_acked && (redelivery_ms_ > 0 || (first.nack != nullptr && first.nack->start < to));
   }
 

@@ -15,7 +15,8 @@ bool Contract::is_atomic(ApiVerb verb) const {
   if (row.opens_handle() || !row.is_listed) return false;
   if (declares_atomic(verb)) return true;
   if (!atomic.is_null() && row.group != ApiGroup::kPlain) return false;
-  if (is_linearizable && row.reach == ApiReach::kKey) return true;
+  if (row.reach == ApiReach::kKey && (is_linearizable || (sees_latest() && atomic.is_null())))
+    return true;
   if (!atomic.is_null()) return false;
   switch (verb) {
     case ApiVerb::kPutIf:
@@ -24,9 +25,6 @@ bool Contract::is_atomic(ApiVerb verb) const {
     case ApiVerb::kAppend:
       return true;
     // Where reads may be stale, the level says how these behave.
-    case ApiVerb::kGetOrPut:
-    case ApiVerb::kTake:
-    case ApiVerb::kRemove:
     case ApiVerb::kBatch:
       return sees_latest();
     case ApiVerb::kTransact:

@@ -63,7 +63,9 @@ std::map<Guarantee, Result> check_replicas(const History& history) {
   const bool reads_nodes = std::ranges::any_of(history.api_calls, [](const ApiCall& call) {
     return call.invocation.verb == ApiVerb::kGetAt;
   });
-  const bool is_exact = contract.sees_latest() && !leaves_doubt(history, contract);
+  // The model of a map does not look at revisions.
+  const bool is_exact = contract.sees_latest() && !leaves_doubt(history, contract) &&
+                        (contract.is_one_session || !contract.has_revisions);
   // Writes go on in a damaged store, so its final reads need not agree.
   const bool writes_on =
       std::ranges::count(history.faults, "corruption", &FaultWindow::kind) > 0 &&

@@ -29,6 +29,11 @@ std::vector<std::string> texts_in(const Datum& list) {
   return texts;
 }
 
+const Datum& default_watch() {
+  static const Datum kPromises = Datum::of_list({"ordered", "unique", "complete"});
+  return kPromises;
+}
+
 }  // namespace
 
 ContractTerms::ContractTerms(const Datum& contract)
@@ -41,21 +46,23 @@ ContractTerms::ContractTerms(const Datum& contract)
       scope(choice_named(contract["scope"], {"key", "namespace"}, OrderScope::kAll)),
       declares_scope(contract["consistency"].is_text() || contract["scope"].is_text()),
       is_persistent(contract["persistent"].is_true()),
-      needs_sync(contract["durability"].text() == "sync"),
+      needs_sync(contract["durability"] == "sync" || contract["durability"] == "close"),
+      saves_at_close(contract["durability"] == "close"),
       is_isolated(contract["isolated"].is_true()),
       says_it_evicts(optional_flag(contract["evicts"])),
       eviction(choice_named(contract["eviction"], {"", "lru", "fifo"}, Eviction::kUndeclared)),
       ttl_ms(contract["ttl_ms"].number()),
       updates_keep_ttl(optional_flag(contract["updates_keep_ttl"])),
-      is_fifo(contract["queue"].text() == "fifo"),
-      delivers_once(contract["duplicates"].is_false()),
+      is_fifo(contract["queue"] != "any"),
+      delivers_once(!contract["duplicates"].is_true()),
       redelivery_ms(contract["redelivery_ms"].number()),
       lag_ms(contract["lag_ms"].number()),
       key_families(has_number_keys ? Datum() : contract["keys"]),
       ranges(contract["ranges"]),
       steps(contract["steps"]),
-      watch(contract["watch"]),
       untested(contract["untested"]),
+      survives(contract["survives"]),
+      watch(contract["watch"].is_null() ? default_watch() : contract["watch"]),
       atomic(contract["atomic"]),
       exact_expiry(contract["exact_expiry"]),
       has_siblings(contract["siblings"].is_true()),
@@ -119,7 +126,7 @@ TableOffer::TableOffer(Datum offer)
       is_crowded(json["crowded"].is_true()),
       veto(json["veto"].text()),
       library(json) {
-  // Libraries that know nothing of `apart` send their guess as `owned`.
+  // A history has no `apart`, and a store that the test owns is apart.
   const Datum& apart = json["apart"].is_null() ? json["owned"] : json["apart"];
   if (!apart.is_null()) is_apart = apart.is_true();
   if (const Datum& set = json["network"]; set.is_object()) {

@@ -29,15 +29,16 @@ struct ContractTerms {
   OrderScope scope = OrderScope::kAll;  // of causal order
   bool declares_scope = false;          // by itself or with a level of consistency
   bool is_persistent = false;
-  bool needs_sync = false;   // a crash may undo the writes since the last sync
-  bool is_isolated = false;  // the store can be read while a transaction is open
+  bool needs_sync = false;      // a crash may undo the writes since the last sync
+  bool saves_at_close = false;  // with `needs_sync`: a reopening takes the place of the sync
+  bool is_isolated = false;     // the store can be read while a transaction is open
   std::optional<bool> says_it_evicts{};
   std::optional<double> capacity{};
   Eviction eviction = Eviction::kUndeclared;
   double ttl_ms = 0;  // of a plain put
   std::optional<bool> updates_keep_ttl{};
-  bool is_fifo = false;
-  bool delivers_once = false;
+  bool is_fifo = true;
+  bool delivers_once = true;
   double redelivery_ms = 0;
   double lag_ms = 0;
 
@@ -45,8 +46,9 @@ struct ContractTerms {
   Datum key_families{};
   Datum ranges{};
   Datum steps{};
-  Datum watch{};
   Datum untested{};
+  Datum survives{};
+  Datum watch{};  // the default takes the place of null
   // Lists of verbs, or a boolean for all verbs, or null.
   Datum atomic{};
   Datum exact_expiry{};
@@ -118,7 +120,7 @@ struct LibraryOffer {
 
   std::vector<std::string> nodes{};  // that ApiVerb::kGetAt can read
   bool settles = false;              // the reads after ApiVerb::kSettle can be repeated
-  bool needs_cascades = false;       // its program is too old for scripts to test all that they do
+  bool needs_cascades = false;       // its program lacks requests that scripts need
   bool takes_bursts = false;
   bool nests_handles = false;      // a transaction or snapshot can open a cursor
   bool checks_events = false;      // its event loop has the steps `disk` and `check`

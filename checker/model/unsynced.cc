@@ -20,7 +20,8 @@ std::vector<LossWindow> loss_windows(const History& history, const Contract& con
     for (std::size_t i = 0; i < calls.size() && calls[i].start < fault.end; ++i) {
       is_exact = is_exact && !(overlapped[i] && end_of(calls[i]) > fault.start);
     }
-    losses.push_back({fault.start, fault.end, is_exact, is_exact && fault.kind == "power-loss"});
+    losses.push_back({fault.start, fault.end, is_exact, is_exact && fault.kind == "power-loss",
+                      fault.kind == "crash"});
   }
   for (const ApiCall& call : calls) {
     if (call.reply.status >= ApiReply::Status::kRejected && end_of(call) > first_error) {
@@ -68,6 +69,7 @@ UnsyncedCalls unsynced_calls(const History& history, const Contract& contract) {
   const std::vector<ApiCall>& calls = history.api_calls;
   UnsyncedCalls found{loss_windows(history, contract), std::vector<bool>(calls.size())};
   std::map<std::uint32_t, const ApiCall*> next_sync;  // by session
+  const ApiCall* next_close = nullptr;
   for (std::size_t i = calls.size(); i-- > 0;) {
     const ApiCall& call = calls[i];
     const ApiVerb verb = call.invocation.verb;
@@ -77,10 +79,13 @@ UnsyncedCalls unsynced_calls(const History& history, const Contract& contract) {
     if (verb == ApiVerb::kReopen || reconnects) next_sync.clear();
     const ApiCall*& sync = next_sync[contract.is_one_session ? 0 : call.client];
     if (verb == ApiVerb::kSync && call.reply.is_ok()) sync = &call;
+    if (verb == ApiVerb::kReopen && call.reply.is_ok() && contract.saves_at_close)
+      next_close = &call;
     const bool is_step = call.invocation.on.is_number() && row_of(verb).is_on_map();
     if (!row_of(verb).writes || is_step) continue;
-    found.undoable[i] = std::ranges::any_of(
-        found.losses, [&](const LossWindow& loss) { return is_at_risk(call, sync, loss); });
+    found.undoable[i] = std::ranges::any_of(found.losses, [&](const LossWindow& loss) {
+      return is_at_risk(call, sync == nullptr && loss.is_kill ? next_close : sync, loss);
+    });
   }
   return found;
 }

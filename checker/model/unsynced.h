@@ -21,6 +21,7 @@ struct LossWindow {
   Position end = 0;
   bool follows_call = false;  // if it began during a call that succeeded, the call came first
   bool is_final = false;      // what survives it is durable
+  bool is_kill = false;       // it takes nothing that the store has written to its files
 };
 
 struct UnsyncedCalls {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <numeric>
+#include <ranges>
 #include <set>
 #include <string>
 #include <tuple>
@@ -23,6 +24,18 @@ bool is_plain_read(const Invocation& call) {
   return row_of(call.verb).only_reads_map() || call.verb == ApiVerb::kLength;
 }
 
+/// Whether call `index` is an increment of a key to which a later call may have given a text.
+bool has_lost_its_counter(std::size_t index, const History& history) {
+  const Invocation& made = history.api_calls[index].invocation;
+  if (made.verb != ApiVerb::kIncrement) return false;
+  return std::ranges::any_of(
+      history.api_calls | std::views::drop(index), [&](const ApiCall& later) {
+        const Datum& arguments = later.invocation.arguments;
+        return later.invocation.verb == ApiVerb::kPut && arguments.at(0) == made.arguments.at(0) &&
+               !arguments.at(1).is_number();
+      });
+}
+
 /// The latest first. Off a network, each client's writes count by themselves.
 std::vector<ApiCall> failed_calls(const History& history, bool has_nodes) {
   std::vector<ApiCall> failed;
@@ -42,7 +55,9 @@ std::vector<ApiCall> failed_calls(const History& history, bool has_nodes) {
     const bool has_error =
         call.reply.status == ApiReply::Status::kThrew ||
         (!has_nodes && (call.reply.facts || call.reply.fatal == FatalEnd::kHang));
-    if ((needs_error && !has_error) || model::may_refuse(i, history)) continue;
+    if ((needs_error && !has_error) || model::may_refuse(i, history) ||
+        has_lost_its_counter(i, history))
+      continue;
     made.handle = 0;
     const Datum key = made.verb == ApiVerb::kGet && has_error ? made.arguments : Datum();
     const ClientId writer = has_nodes || is_plain_read(made) ? 0 : call.client;
@@ -147,7 +162,7 @@ Time patience_in_simulation(const Plan& plan) {
   const std::size_t settle = settle_in(plan.script);
   const bool is_short =
       settle < plan.script.size() && plan.script[settle].awaits == ScriptEntry::Await::kLink;
-  return has_older_simulation(plan) || is_short ? Time::zero() : kVirtualPatience;
+  return is_short ? Time::zero() : kVirtualPatience;
 }
 
 bool acknowledges_write_from(Position from, const History& history) {
@@ -168,15 +183,11 @@ EndingRule ending_of(const History& history, const EndingClock& clock) {
     for (ApiCall& call : failed) ending.calls.push_back({std::move(call.invocation)});
     return ending;
   }
-  if (model::may_stop_for_good(history)) {
-    // A node of a cluster is started again at the end of each I/O error.
-    const bool has_to_read =
-        clock.is_cluster || (offer.is_in_folder && has_reopened_since_errors(history));
-    const auto is_excused = [has_to_read](const ApiCall& call) {
-      return !has_to_read || !is_plain_read(call.invocation);
-    };
-    if (std::erase_if(failed, is_excused) > 0) ending.excuse = Gap::kProgressAfterDiskError;
-    if (!has_to_read) return ending;
+  // A node of a cluster is started again at the end of each I/O error.
+  if (model::may_stop_for_good(history) && !clock.is_cluster &&
+      !(offer.is_in_folder && has_reopened_since_errors(history))) {
+    if (!failed.empty()) ending.excuse = Gap::kProgressAfterDiskError;
+    return ending;
   }
   // A store in a folder has started again by the time that its fault ends.
   const std::optional<Position> healed =

@@ -157,7 +157,11 @@ void note_run_gaps(const History& history, const TableOffer& offer, Coverage& co
   note_excused_errors(history, coverage);
   note_reads_before_sync(history, offer, coverage);
   if (offer.network) note_gaps_of_nodes(history, offer, coverage);
-  if (offer.contract.delivers_once && !history.faults.empty()) {
+  const auto dequeues = [](const ApiCall& call) {
+    return call.invocation.verb == ApiVerb::kDequeue;
+  };
+  if (offer.contract.delivers_once && !history.faults.empty() &&
+      std::ranges::any_of(history.api_calls, dequeues)) {
     note_gap(coverage.left_out, Gap::kDuplicatesAfterFault);
   }
 }

@@ -15,7 +15,8 @@ type Contract struct {
 	Atomic      []string `json:"atomic"`            // verbs; an empty list that is not nil also exempts Operations
 	Isolated    bool     `json:"isolated,omitempty"`
 	Persistent  bool     `json:"persistent,omitempty"`
-	Durability  string   `json:"durability,omitempty"` // write or sync
+	Durability  string   `json:"durability,omitempty"` // write, sync or close
+	Survives    []string `json:"survives"`             // of crash, power-loss and io-error
 
 	ConcurrentClose bool `json:"concurrent_close,omitempty"` // calls may overlap and follow Close, and then fail or work
 	StableResults   bool `json:"stable_results,omitempty"`   // a returned string or slice never changes afterwards

@@ -189,7 +189,7 @@ func (w *watch) lag() time.Duration {
 	if w.contract.LagMillis > 0 {
 		return time.Duration(w.contract.LagMillis) * time.Millisecond
 	}
-	if w.contract.watchesAre("complete") || w.contract.watchesAre("latest") {
+	if w.contract.Watch == nil || w.contract.watchesAre("complete") || w.contract.watchesAre("latest") {
 		return promisedLag
 	}
 	return unpromisedLag

@@ -31,7 +31,7 @@ class Watch {
     this.method = method;
     this.target = target;
     this.encoder = encoder;
-    this.promised = Array.isArray(contract.watch) ? contract.watch : [];
+    this.promised = Array.isArray(contract.watch) ? contract.watch : ['complete'];
     const delivers = this.promised.includes('complete') || this.promised.includes('latest');
     this.lagMs = contract.lag_ms || (delivers ? PROMISED_LAG_MS : UNPROMISED_LAG_MS);
   }

@@ -80,8 +80,10 @@ export interface Contract {
   cursors?: 'weak' | 'snapshot' | 'live';
   atomic?: boolean | string[];
   persistent?: boolean;
-  /** With 'sync', a crash may undo the writes since the last call of `sync`. */
-  durability?: 'write' | 'sync';
+  /** With 'sync', a crash may undo the writes since the last call of `sync`, and with 'close' those since the last `close`. */
+  durability?: 'write' | 'sync' | 'close';
+  /** The faults that a store in a folder survives. By default it survives all three. */
+  survives?: ('crash' | 'power-loss' | 'io-error')[];
   /** The store can be read while a transaction is open, and shows none of its writes. */
   isolated?: boolean;
   evicts?: boolean;

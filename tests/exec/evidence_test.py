@@ -67,7 +67,7 @@ class Trials(EvidenceTest):
         loses_one = "contract: {}, put: (k, v) => map.set(k, v).size === 2048 && map.delete('k1')"
         self.assertIn('get("k1")', self.table(loses_one, 1, "--runs 16")["violations"][0]["counterexample"])
         evicts = "contract: {}, put: (k, v) => map.set(k, v).size > 2000 && map.delete(map.keys().next().value)"
-        self.assertIn("if this store is a cache", self.table(evicts, 1, "--runs 16")["violations"][0]["counterexample"])
+        self.assertIn("  evicts: true", self.table(evicts, 1, "--runs 16")["violations"][0]["notes"])
         is_full = "contract: {}, put: (k, v) => (map.size < 2000 || map.has(k) ? map.set(k, v) : fail(new Error('full')))"
         self.assertIn("many-keys", self.gaps(self.table(is_full, 0, "--runs 16")))
 
@@ -120,7 +120,7 @@ class Counts(EvidenceTest):
     def test_a_script_needs_its_calls(self) -> None:
         self.table("has: {fast: (k) => map.has(k)}", 0)
         for method, code in (("has", 0), ("has.fast", 0), ("has.slow", 2), ("take", 2)):
-            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": "exec:node table.js",
+            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "backend": "exec:node table.js",
                                                 "script": [{"invoke": method, "args": ["a"]}, {"invoke": "get", "args": ["a"]}]}))
             self.assertEqual("call 1 of the script" in self.sh("causalcheck replay plan.json --times 1", code), code == 2)
 

@@ -91,6 +91,8 @@ const STORES = {
                      async take(key) { const old = map.get(key); if (bug) await null; map.delete(key); return old; }}),
   persistent: (map, env) => ({...(bug ? on(map) : inFile(env, true)), contract: {persistent: true}}),
   durability: (map, env) => ({...inFile(env, !bug), contract: {durability: 'sync'}}),
+  survives: (map, env, verbs = inFile(env, true)) => ({...verbs, put: (key, value) => void (verbs.put(key, value), bug || verbs.sync()),
+                                                       contract: {survives: ['crash']}}),
   detects_corruption: (map, env) => ({...inCheckedFile(env), contract: {detects_corruption: ['data']}}),
   isolated: (map) => ({...on(map), contract: {isolated: true}, begin() {
     const copy = new Map(map), adopt = () => (map.clear(), copy.forEach((value, key) => map.set(key, value)));
@@ -150,5 +152,5 @@ const STORES = {
   })),
 };
 
-if (field) serve((env) => STORES[field](new Map(), env), {disposable: true, clock: /ttl|expiry|redelivery/.test(field), folder: /durability|corruption/.test(field)});
+if (field) serve((env) => STORES[field](new Map(), env), {disposable: true, clock: /ttl|expiry|redelivery/.test(field), folder: /durability|corruption|survives/.test(field)});
 else console.log(Object.keys(STORES).join(' '));

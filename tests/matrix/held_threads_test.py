@@ -11,7 +11,7 @@ class HeldThreads(ProgramTest):
         for gate, is_reached in (0, True), (50, False):
             script = [{"invoke": "put", "args": ["a", "v1"], "hold": {"gate": gate}, "span": [1, 4]},
                       {"invoke": "get", "args": ["a"], "client": "B", "span": [2, 3]}]
-            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "script": script,
+            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "script": script,
                                                 "backend": f"exec:{os.environ['MATRIX_STORE']} folder none put get",
                                                 "environment": {"CAUSALCHECK_THREADS": "turns"}}))
             check = self.assertRegex if is_reached else self.assertNotRegex

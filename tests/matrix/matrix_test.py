@@ -226,7 +226,7 @@ class AfterTheFault(Matrix):
         script = [{"invoke": "watch", "args": ["a"], "handle": 1}, {"invoke": "put", "args": ["a", "v1"]},
                   {"invoke": "catchUp", "args": ["a"], "on": 1}, {"inject": "crash"}, {"invoke": "get", "args": ["a"]}]
         for row, code in ("none", 0), ("watch", 1):
-            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "script": script,
+            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "script": script,
                                                 "backend": f"exec:node {HERE}/store.js folder {row} put get watch"}))
             self.sh("causalcheck replay plan.json --times 1", code)
 
@@ -234,7 +234,7 @@ class AfterTheFault(Matrix):
         watch, crash = {"invoke": "watch", "args": ["a"], "handle": 1}, {"inject": "crash"}
         for row, start, code in ("none", [crash, watch], 0), ("watch", [crash, watch], 1), ("watch", [watch, crash], 0):
             script = [*start, {"invoke": "put", "args": ["a", "v1"]}, {"invoke": "catchUp", "args": ["a"], "on": 1}, {"invoke": "get", "args": ["a"]}]
-            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "script": script,
+            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "script": script,
                                                 "backend": f"exec:node {HERE}/store.js folder {row} put get watch"}))
             self.sh("causalcheck replay plan.json --times 1", code)
 

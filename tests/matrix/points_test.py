@@ -117,7 +117,7 @@ class Boundaries(PointsTest):
     def test_a_run_of_nodes_that_has_had_its_events_goes_on_with_its_ending(self):
         puts = [{"invoke": "put", "args": ["a", f"v{n}"]} for n in range(100)]
         script = [*puts, {"invoke": "settle", "args": [], "wait_ms": 10}, {"invoke": "get", "args": ["a"]}]
-        plan = {"format": "causalcheck-plan", "version": 1, "backend": f"exec:{NODE} network", "store": "disposable", "script": script}
+        plan = {"format": "causalcheck-plan", "version": 2, "backend": f"exec:{NODE} network", "store": "disposable", "script": script}
         for limit, last in (0, "v99"), (40, "v[12]."):
             self.write("plan.json", json.dumps(plan | {"network_events_max": limit}))
             self.assertRegex(self.sh("causalcheck replay plan.json", 1, STALE="1"), f'-> "stale" +<- expected "{last}"')

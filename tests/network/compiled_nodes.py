@@ -28,7 +28,7 @@ class SharedTests:
         self.use_flags(UNTIMED)
         get = {"invoke": "get", "args": ["a"]}
         script = [get, {"invoke": "put", "args": ["a", "v1"]}, get | ({"after_ms": 20} if nodes else {})]
-        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": f"test:{self.PRINTS}",
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "backend": f"test:{self.PRINTS}",
                                             "store": "disposable", "script": script}))
         return self.sh(f"setsid -w {self.store('prints')}", self.FAILED, NODES=nodes, CAUSALCHECK_REPLAY=str(self.folder / "plan.json"), **env)
 

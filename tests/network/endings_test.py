@@ -57,7 +57,7 @@ class Endings(ProgramTest):
     def test_a_limit_on_events_ends_a_wait_before_the_sweep(self):
         for limit, code in ({"or_after_events": 5000}, 0), ({}, 1):
             script = [{"invoke": "put", "args": ["a", "v"]}, {"invoke": "get", "args": ["a"], "after_ms": 1_000_000, **limit}]
-            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "script": script,
+            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "script": script,
                                                 "backend": f"exec:node {SOURCE}/tests/network/last_writer.js causal sweeps sweeps-all"}))
             self.sh("causalcheck replay plan.json --times 1", code)
 

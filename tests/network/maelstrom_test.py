@@ -116,7 +116,7 @@ for line in sys.stdin:
         print(json.dumps({"src": "n0", "dest": request["src"], "body": {"type": body["type"] + "_ok", "in_reply_to": 1, "id": line}}), flush=True)
 """)
         script = [{"invoke": "operation.generate", "args": [], "wait_ms": ms} for ms in (60000, 1, 60000)]
-        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "script": script,
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "script": script,
                                             "backend": "maelstrom:python3 -S node.py?workload=unique-ids&nodes=1"}))
         self.sh("causalcheck replay plan.json --times 1")
         self.assertEqual(self.read("seen").splitlines(), ["c0 1", "c1 1", "c1 2", "c2 1"])

@@ -25,6 +25,13 @@ class Nodes(ProgramTest):
         budget = "--runs 3000" if code == 1 else "--runs 40"
         return self.sh(f"causalcheck fuzz {store} --jobs 1 --seed 1 {budget} {flags or FIND_ONLY}", code)
 
+    def test_a_message_may_come_again_after_an_ack_that_was_too_late(self):
+        script = [{"invoke": "enqueue", "args": ["v1"]}, {"invoke": "dequeue", "handle": 1},
+                  {"invoke": "ack", "on": 1, "after_ms": 162}, {"invoke": "dequeue", "handle": 2}]
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "script": script}))
+        said = self.sh(f"causalcheck replay plan.json --backend {replicas('jobs')} --out out")
+        self.assertEqual(self.read("out/*/history.jsonl").count('"result":"v1"'), 2, said)
+
     def test_each_kind_of_store_holds_and_breaks(self):
         for kind, bug in ("map", "applies-twice"), ("queue", "applies-twice"), ("lock", "forgets"), ("log", "ignores-token"):
             with self.subTest(kind):
@@ -128,7 +135,7 @@ class Nodes(ProgramTest):
           return {{get() {{}}, put() {{ node.after(700, () => node.send(1, 'greeting')); }}, state: () => last}};
         }}), {{disposable: true}});""")
         script = [{"invoke": "put", "args": ["a", "v1"]}, {"invoke": "get", "args": ["b"], "after_ms": 900}]
-        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "script": script, "backend": "exec:node node.js"}))
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "script": script, "backend": "exec:node node.js"}))
         said = self.sh("causalcheck replay plan.json --times 1", 1)
         self.assertRegex(said, r"(?s)n0 -> n1  'greeting'.*n1 -> n0  'fatal'.*n1 is now 'greeting'.*702 ms [^\n]*ends the process")
         self.assertNotIn("does not repeat", said)
@@ -174,7 +181,7 @@ class Nodes(ProgramTest):
         }}, {{endless_messages: endless === 1}}), {{disposable: true}});""")
         for shape, code in {"10500 1 3 0": 0, "1 2 15 0": 0, "10500 1 999 0": 1, "10500 1 60 1": 0, "1 2 999 0 late": 1, "100 100 999 1": 1}.items():
             script = [{"invoke": "get", "args": ["a"], "after_ms": 26 if "late" in shape else 50}]  # at 26 ms, the burst has just begun
-            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "script": script, "backend": f"exec:node node.js {shape}"}))
+            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "script": script, "backend": f"exec:node node.js {shape}"}))
             said = self.sh("causalcheck replay plan.json --times 1 --call-timeout 5m", code)
             self.assertEqual(("without end" in said, "endless_messages" in said), (code == 1, code == 1 and shape.split()[3] == "0"), said)
 

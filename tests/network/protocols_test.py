@@ -53,7 +53,7 @@ class Protocols(ProgramTest):
         script = [{"invoke": "put", "args": ["a", "v1"]}, {"network": "pause", "to": [0], "target": "ending"},
                   {"invoke": "settle", "awaits": "link"}, {"invoke": "get", "args": ["a"]}]
         for bug, code in ("", 0), ("needs-all", 1):
-            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "script": script,
+            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "script": script,
                                                 "backend": f"exec:node {SOURCE}/tests/network/majority.js linearizable {bug}"}))
             self.sh("causalcheck replay plan.json", code)
 
@@ -65,7 +65,7 @@ class Protocols(ProgramTest):
           return {{get: (key) => map.get(key), put(key, value) {{ map.set(key, value); node.every(1, resend); }}}};
         }}), {{disposable: true}});""")
         script = [{"network": "delay", "ms": 10**9, "after_ms": 50}, {"invoke": "put", "args": ["a", "v1"]}, {"network": "heal", "after_ms": 1100}]
-        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "script": script, "backend": "exec:node store.js"}))
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "script": script, "backend": "exec:node store.js"}))
         self.assertIn("piled up behind a fault", self.sh("causalcheck replay plan.json --times 1", 2))
 
     def test_only_the_removed_node_is_excused(self):

@@ -55,7 +55,7 @@ class Rust(ProgramTest, SharedTests):
         script = [{"network": "delay", "from": [0], "to": [2], "ms": 1000}, {"invoke": "put", "args": ["a", "v1"], "wait_ms": 0},
                   {"network": "crash", "to": [1], "node": 1, "or_after_sends": 3, "after_ms": 20},  # its acknowledgement of the write
                   {"network": "pause", "to": [0], "after_ms": 5}, {"invoke": "get", "args": ["a"], "client": "B"}]
-        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": "test:cases::quorum",
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "backend": "test:cases::quorum",
                                             "store": "disposable", "script": script}))
         self.env["CAUSALCHECK_REPLAY"] = str(self.folder / "plan.json")
         self.assertIn("n1 crashes and restarts, right after that send", self.check("quorum", "early"))

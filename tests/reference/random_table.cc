@@ -375,8 +375,8 @@ class SimulatedQueue : SimulatedTable {
 
   TableCase run() {
     table_.has_acks = chance_.percent(65);
-    declare("queue", {{}, "fifo"});
-    declare("duplicates", {{}, no_});
+    declare("queue", {"any", {}});
+    declare("duplicates", {yes_, {}});
     declare("lag_ms", {{}, {}, {}, number(50)});
     if (table_.has_acks) declare("redelivery_ms", {{}, {}, number(30'000)});
     for (std::uint32_t i = 1; i <= 12; ++i) {
@@ -418,7 +418,7 @@ class SimulatedQueue : SimulatedTable {
 
   Datum dequeue() {
     if (ready_.empty() || misbehaves(5)) return {};
-    const bool is_in_order = table_.contract["queue"] == "fifo" && !misbehaves();
+    const bool is_in_order = table_.contract["queue"] != "any" && !misbehaves();
     Datum value = is_in_order ? ready_.front() : chance_.pick(ready_);
     if (!misbehaves(10)) std::erase(ready_, value);
     return value;

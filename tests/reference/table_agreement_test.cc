@@ -52,7 +52,7 @@ bool may_miss_eviction(const TableCase& table) {
 bool may_miss_in_queue(const TableCase& table) {
   TableCase checked = table;
   if (table.has_unanswered() || table.contract["redelivery_ms"].is_number())
-    checked = table.with("duplicates", {});
+    checked = table.with("duplicates", Datum::of_boolean(true));
   checked.calls.clear();
   std::map<Datum, int> holders;
   std::map<double, Datum> messages;
@@ -60,13 +60,13 @@ bool may_miss_in_queue(const TableCase& table) {
     const ApiVerb verb = call.invocation.verb;
     const Datum& result = call.reply.result;
     if (call.reply.is_unknown() &&
-        (verb != ApiVerb::kEnqueue || table.has_acks || table.contract["queue"] == "fifo"))
+        (verb != ApiVerb::kEnqueue || table.has_acks || table.contract["queue"] != "any"))
       return true;
     if (verb == ApiVerb::kNack && call.reply.is_ok())
       --holders[messages[call.invocation.on.number()]];
     if (call.invocation.handle != 0 && !result.is_null()) {
       messages[call.invocation.handle] = result;
-      if (++holders[result] > 1 && !checked.contract["duplicates"].is_false()) return true;
+      if (++holders[result] > 1 && checked.contract["duplicates"].is_true()) return true;
     }
     const bool counts = verb == ApiVerb::kLength;
     if (counts && table.has_unanswered()) continue;

@@ -158,8 +158,8 @@ bool TableCase::is_atomic(ApiVerb verb) const {
   if (is_among(verb, {kPutIf, kPutIfAbsent, kIncrement, kAppend})) return true;
   const bool has_one_copy =
       is_linearizable() || (!connects && contract["consistency"] != "eventual");
-  return (is_linearizable() && row_of(verb).reach == ApiReach::kKey) ||
-         (has_one_copy && is_among(verb, {kGetOrPut, kTake, kRemove, kBatch, kTransact}));
+  return has_one_copy &&
+         (row_of(verb).reach == ApiReach::kKey || is_among(verb, {kBatch, kTransact}));
 }
 
 bool TableCase::has(ApiVerb verb) const {

@@ -77,7 +77,7 @@ class QueueJudge {
         overtakes |= stage == kNew;
         continue;
       }
-      if (stage == kNew && overtakes && table_.contract["queue"] == "fifo") return false;
+      if (stage == kNew && overtakes && table_.contract["queue"] != "any") return false;
       const bool is_waiting = stage == kNew || stage == kGivenBack;
       if (is_waiting) stage = table_.has_acks ? kDelivered : kDone;
       return is_waiting || repeats_;
@@ -107,7 +107,7 @@ class QueueJudge {
 
   const TableCase& table_;
   const bool lags_ = table_.contract["lag_ms"].number() > 0;
-  const bool repeats_ = !table_.contract["duplicates"].is_false();
+  const bool repeats_ = table_.contract["duplicates"].is_true();
   const double timeout_ = table_.contract["redelivery_ms"].number();
 };
 

@@ -84,7 +84,8 @@ TEST(TableRules, Races) {
           "+linearizable {atomic:false} put[a,v1] C:putIf[a,null,null]=<false|true> &B:get[a]=v1",
           "put[a,v1] put[a,v2] putIf[a,v3,<v2|v1>]=true",
           "put[a,v1] put[a,v2] &B:get[a]=<v1|v3>",
-          "put[a,v1] put[a,v2] &B:put[a,v3] C:get[a]=v2 C:get[a]=v3 C:get[a]=<v3|v2>",
+          "{atomic:false} put[a,v2] &B:put[a,v3] C:get[a]=v2 C:get[a]=v3 C:get[a]=<v3|v2>",
+          "{atomic:<false|null>} put[a,v2] &B:put[a,v3] C:get[a]=v2 C:get[a]=v3",
           "{atomic:<false|null>} put[a,v1] take[a]=v1 &B:take[a]=v1",
           "connects +linearizable put[a,v1] put[a,v2]? B:get[a]=v2 C:get[a]=<v2|v1>",
           ("connects +<|strict->serializable transact[[{op:put,key:a,value:v1}]]=[null] "
@@ -140,7 +141,7 @@ TEST(TableRules, Queues) {
   expect_rules("enqueue[v1]",
                {
                    "{lag_ms:50} length[]=<0|2>",
-                   "dequeue[]=v2 <&|>B:enqueue[v2]",
+                   "{queue:any} dequeue[]=v2 <&|>B:enqueue[v2]",
                    "{lag_ms:<50|0>} dequeue[]=null",
                    "{queue:fifo} enqueue[v2] enqueue[v3] dequeue[]? dequeue[]=<v2|v3>",
                    "enqueue[v2] dequeue[]? drain[]=[<v2|>]",

@@ -99,6 +99,10 @@ inline constexpr FaultSet kFaultsOfFolder{FaultKind::kCrash, FaultKind::kPowerLo
                                           FaultKind::kIoError, FaultKind::kCorruption,
                                           FaultKind::kUpgrade};
 
+/// Those of them that a table survives, unless its contract lists fewer.
+inline constexpr FaultSet kFaultsSurvivedByDefault{FaultKind::kCrash, FaultKind::kPowerLoss,
+                                                   FaultKind::kIoError};
+
 /// The kinds that only a cluster in virtual time has.
 inline constexpr FaultSet kFaultsOfVirtualTime{FaultKind::kBadLink, FaultKind::kBadClock};
 

@@ -94,7 +94,7 @@ ApiMenu menu_of(TableOffer offer, const Declaration& declared, Pools pools) {
       menu.methods.push_back(std::move(method));
     }
   }
-  if (WatchDraws::is_offered(menu) && menu.contract.watch.is_null()) {
+  if (WatchDraws::is_offered(menu) && menu.contract.watch.items().empty()) {
     note_gap(menu.pools.left_out, Gap::kOrderOfNotifications);
   }
   const bool has_policy = menu.contract.eviction != ContractTerms::Eviction::kUndeclared;

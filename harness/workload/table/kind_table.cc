@@ -55,8 +55,8 @@ Share of_transactions(const Setting& s) {
   if (!s.has(ApiVerb::kTransact) || !s.table->offer.overlaps || s.clients < 2 || s.has_long_fault)
     return {};
   const model::Contract& contract = s.table->contract;
-  // Without a claim of isolation they check only that transactions are atomic.
-  const std::uint32_t share = !contract.claims_isolation ? 3 : s.faults.empty() ? 100 : 25;
+  const bool are_isolated = contract.claims_isolation || contract.is_atomic(ApiVerb::kTransact);
+  const std::uint32_t share = !are_isolated ? 3 : s.faults.empty() ? 100 : 25;
   return only_if(contract.is_serializable || (contract.has_step("get") && contract.has_step("put")),
                  {share, 25});
 }

@@ -52,7 +52,8 @@ std::vector<ContractField> contract_fields() {
       {"cursors", false, false, {"weak", "snapshot", "live"}},
       {"atomic", true, false, {}, verb_names()},
       {"persistent", true},
-      {"durability", false, false, {"write", "sync"}},
+      {"durability", false, false, {"write", "sync", "close"}},
+      {"survives", false, false, {}, names_of(kFaultsSurvivedByDefault)},
       {"detects_corruption", false, false, {}, {}, true},
       {"isolated", true},
       {"siblings", true},
@@ -179,19 +180,17 @@ Attempt<void> validate_offer(const Datum& json) {
   if (!is_map && !is_queue && !has(ApiVerb::kOperation)) {
     return Refusal::because("a store needs put and get, enqueue and dequeue, or operations");
   }
-  if (offer.contract.needs_sync && !has(ApiVerb::kSync)) {
+  if (offer.contract.needs_sync && !offer.contract.saves_at_close && !has(ApiVerb::kSync)) {
     return Refusal::because(R"(the contract's durability is "sync", so the table needs sync)");
   }
   if (const Attempt<void> valid = validate_contract(json["contract"]); !valid) return valid;
   if ((offer.contract.is_raft || !offer.contract.points.is_null()) && !offer.library.takes_points) {
-    return Refusal::because(
-        "the contract's raft and points need the library that comes with this program; update the "
-        "one that the test uses");
+    return Refusal::because("the contract's raft and points need a program whose offer has points");
   }
   if (offer.contract.has_byte_keys() && !offer.library.takes_byte_keys) {
     return Refusal::because(
         "the contract's keys list the family bytes, but this table's keys are text; remove it. "
-        "Byte keys need the current library for C++, Go, Python, or Rust without text()");
+        "Byte keys need the library for C++, Go, Python, or Rust without text()");
   }
   return validate_network(offer);
 }
@@ -207,6 +206,13 @@ std::vector<Invocation> methods_in(const TableOffer& offer) {
     methods.push_back({ApiVerb::kOperation, name});
   }
   return methods;
+}
+
+FaultSet faults_not_survived(const ContractTerms& contract) {
+  if (contract.survives.is_null()) return {};
+  FaultSet kinds = kFaultsSurvivedByDefault;
+  for (const Datum& name : contract.survives.items()) kinds = kinds - faults_of({name.text()});
+  return kinds;
 }
 
 Datum chosen_options(const TableOffer& offer, const std::map<std::string, std::uint32_t>& choices) {

@@ -8,6 +8,7 @@
 #include "checker/invocation.h"
 #include "checker/model/table_offer.h"
 #include "harness/support/refusal.h"
+#include "harness/workload/plan/fault_kind.h"
 
 namespace causalcheck {
 
@@ -17,6 +18,9 @@ namespace causalcheck {
 
 /// The verbs of a valid offer, one for each way, and the user's operations. Without arguments.
 [[nodiscard]] std::vector<Invocation> methods_in(const TableOffer& offer);
+
+/// The kinds that the `survives` of a valid contract leaves out.
+[[nodiscard]] FaultSet faults_not_survived(const ContractTerms& contract);
 
 /// An object with the values that `choices` pick among the options of `offer`.
 [[nodiscard]] Datum chosen_options(const TableOffer& offer,

@@ -35,7 +35,7 @@ class Watch:
 
     def __init__(self, store: OpenStore, client: str, method: str, target: object) -> None:
         self.store, self.client, self.method, self.target = store, client, method, target
-        self.promised = store.contract.get("watch") or ()
+        self.promised = ("complete",) if store.contract.get("watch") is None else store.contract["watch"]
         delivers = "complete" in self.promised or "latest" in self.promised
         self.lag_ms = store.contract.get("lag_ms") or (_PROMISED_LAG_MS if delivers else _UNPROMISED_LAG_MS)
         self.lock = threading.Lock()  # guards the next three

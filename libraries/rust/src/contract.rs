@@ -19,19 +19,20 @@ macro_rules! words {
 }
 
 words! {
-    /// See docs/reference/faults.md. `Light` and `Heavy` are profiles, and stand alone.
+    /// See docs/reference/faults.md. `None`, `Light` and `Heavy` are profiles, and stand alone.
     /// Those from `Crash` to `Corruption` need a folder. Nodes take `Delay`, `Crash` and those from `Reorder` to `Skew`.
     /// The last three need [`Test::s3`](crate::Test::s3).
     Fault {
         Light "light", Heavy "heavy", Delay "delay", DropRequest "drop-request", DropAnswer "drop-answer",
         LateRequest "late-request", RestartClient "restart-client", Crash "crash", PowerLoss "power-loss", IoError "io-error",
         Corruption "corruption", Reorder "reorder", Loss "loss", Duplicate "duplicate", Partition "partition", Reset "reset",
-        Pause "pause", Skew "skew", Throttle "throttle", Conflict "conflict", StaleList "stale-list"
+        Pause "pause", Skew "skew", Throttle "throttle", Conflict "conflict", StaleList "stale-list", None "none"
     }
     /// See docs/reference/guarantees.md.
     Claim {
         ReadYourWrites "read-your-writes", MonotonicReads "monotonic-reads", Causal "causal", NoLostUpdates "no-lost-updates",
-        Linearizable "linearizable", Serializable "serializable", StrictSerializable "strict-serializable"
+        Linearizable "linearizable", Serializable "serializable", StrictSerializable "strict-serializable",
+        SnapshotIsolation "snapshot-isolation"
     }
     /// What a power loss may do; see docs/reference/disks.md.
     FileSystem { Journal "journal", Posix "posix" }
@@ -44,7 +45,7 @@ words! {
     /// What an open cursor shows of later writes.
     Cursors { Weak "weak", Snapshot "snapshot", Live "live" }
     /// Which call makes a write durable.
-    Durability { Write "write", Sync "sync" }
+    Durability { Write "write", Sync "sync", Close "close" }
     /// Which key a full cache drops.
     Eviction { Lru "lru", Fifo "fifo" }
     /// The order in which a queue delivers.
@@ -89,6 +90,7 @@ impl Contract {
         persistent "persistent": bool,
         concurrent_close "concurrent_close": bool,
         durability "durability": Durability,
+        survives "survives": &[&str],
         evicts "evicts": bool,
         capacity "capacity": usize,
         eviction "eviction": Eviction,

@@ -149,7 +149,7 @@ impl Watch {
     pub fn catch_up(&self, table: &Methods, key: &Value) -> Result<Value> {
         let value = table.value("get", slice::from_ref(key))?;
         let lag_ms = match self.contract["lag_ms"].int() {
-            0 if self.is("complete") || self.is("latest") => PROMISED_LAG_MS,
+            0 if self.contract["watch"].given().is_none() || self.is("complete") || self.is("latest") => PROMISED_LAG_MS,
             0 => UNPROMISED_LAG_MS,
             declared => declared,
         };

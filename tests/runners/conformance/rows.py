@@ -105,7 +105,7 @@ CONTRACTS = [
     Row("other-fields", "breaks", LOST, modes=MEMORY, contract={
         "keys": ["prefixes", "case"], "values": "text", "sorted": True, "ranges": ["gte", "lt"], "steps": ["get", "put"],
         "cursors": "snapshot", "atomic": ["put"], "durability": "write", "isolated": True, "updates_keep_ttl": False,
-        "consistency": "linearizable", "scope": "all", "restarts": True, "watch": ["ordered"]}),
+        "consistency": "linearizable", "scope": "all", "restarts": True, "watch": ["ordered"], "survives": ["crash"]}),
     Row("points", "breaks", LOST, modes=MEMORY, contract={"points": ["compacts"]}),
     Row("checked-files", "breaks", LOST, modes=MEMORY, contract={"detects_corruption": ["*.sst"]}),
     Row("dictionary", "breaks", LOST, modes=MEMORY,
