@@ -14,5 +14,5 @@ if (process.env.STORE === 'Map') {
     const db = new ClassicLevel(folder);
     await db.open();
     return {put: (key, value) => db.put(key, value), get: (key) => db.get(key), delete: (key) => db.del(key), close: () => db.close()};
-  }, {folder: true, strict: true});
+  }, {folder: true, strict: true, faults: 'none'});
 }

@@ -12,6 +12,6 @@ def test_dict(env: Environment) -> dict[str, Any]:
     return dict_table()
 
 
-@store_test(folder=True, strict=True)
+@store_test(folder=True, strict=True, faults="none")
 def test_sqlite(env: Environment) -> dict[str, Any]:
     return sqlite_table(env.folder)

@@ -14,6 +14,7 @@
 #include "harness/key_value_store.h"
 #include "harness/run/record/listed_entries.h"
 #include "harness/store/call.h"
+#include "harness/store/contract_in_effect.h"
 #include "harness/store/offers_api.h"
 #include "harness/store/owns_folder.h"
 #include "harness/store/parsed_offers.h"
@@ -34,10 +35,19 @@ constexpr FaultSet kOfStorageCalls{
     FaultKind::kLateRequest, FaultKind::kRefuse,      FaultKind::kReset,
     FaultKind::kTruncate,    FaultKind::kPartition,   FaultKind::kFlip};
 
+/// What a table promises to survive by its silence, whether or not this machine can inject it.
+FaultSet faults_by_default(const FaultPowers& powers) {
+  const TableOffer offer = offer_of(powers.api);
+  if (offer.network) return default_network_faults(offer);
+  if (offer.json["s3"].is_true())
+    return {FaultKind::kDropAnswer, FaultKind::kThrottle, FaultKind::kRestartClient};
+  return offer.is_in_folder && powers.folder != nullptr ? kFaultsSurvivedByDefault : FaultSet();
+}
+
 // What a profile stands for with such a backend; none for other words.
 std::optional<FaultSet> profile_of(std::string_view word, const FaultPowers& powers) {
-  if (word == "default" && has_nodes(powers)) return default_network_faults(offer_of(powers.api));
-  if (word == "none" || word == "default") return FaultSet();
+  if (word == "default") return faults_by_default(powers) & can_undergo(powers);
+  if (word == "none") return FaultSet();
   if (word == "light") return kLight & can_undergo(powers);
   if (word != "heavy") return std::nullopt;
   FaultSet heavy = can_undergo(powers) - kFaultsOutsideProfiles;
@@ -47,10 +57,11 @@ std::optional<FaultSet> profile_of(std::string_view word, const FaultPowers& pow
 }
 
 Attempt<void> add_kind(std::string_view word, const FaultPowers& powers, FaultSet& kinds) {
+  const FaultSet fatal = faults_not_survived(offer_of(powers.api).contract);
   const auto kind = parse_fault_kind(word);
   if (!kind) {
     if (const auto profile = profile_of(word, powers)) {
-      kinds = kinds | *profile;
+      kinds = kinds | (*profile - fatal);
       return {};
     }
     std::vector<std::string> known = names_of(all_faults());
@@ -64,6 +75,8 @@ Attempt<void> add_kind(std::string_view word, const FaultPowers& powers, FaultSe
     return Refusal::because(fmt::format("this backend does not support {}: {}; it supports {}",
                                         word, lacks, to_string(can_undergo(powers))));
   }
+  if (fatal.contains(*kind))
+    return Refusal::because(fmt::format("the contract's survives leaves out {}", word));
   kinds.insert(*kind);
   return {};
 }
@@ -126,7 +139,8 @@ bool can_die_in_call(const FaultPowers& powers) {
       !powers.simulation->storage_faults().contains(FaultKind::kRestartClient))
     return false;
   const TableOffer offer = offer_of(powers.api);
-  const Declaration declared = with_contract(powers.declared.promises, offer.json["contract"]);
+  const Declaration declared =
+      with_contract(powers.declared.promises, contract_in_effect(offer.json, powers.declared));
   return offer.connects && is_claimed(declared, Guarantee::kRealTime);
 }
 
@@ -251,9 +265,12 @@ std::map<std::string, std::string> forbidden_faults(const FaultPowers& powers) {
   return forbidden;
 }
 
-bool names_all_faults(std::string_view words) {
-  return fmt::format(",{},", words).contains(",heavy,");
+bool names_all_faults(std::string_view words, const FaultPowers& powers) {
+  return fmt::format(",{},", words).contains(",heavy,") ||
+         (words == "default" && has_default_faults(powers));
 }
+
+bool has_default_faults(const FaultPowers& powers) { return !faults_by_default(powers).empty(); }
 
 bool has_nodes(const FaultPowers& powers) { return offer_of(powers.api).network.has_value(); }
 

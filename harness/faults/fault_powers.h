@@ -34,16 +34,18 @@ inline constexpr const char* kDeathsInCalls = "clients that die between two requ
 [[nodiscard]] std::string_view lacks_for_death_in_call(const FaultPowers& powers,
                                                        const Declaration& checked);
 
-/// The kinds that `words` asks for of `backend`: "none", "light", "heavy", or names with commas
-/// between them. Of a profile what the backend cannot undergo is left out.
-/// Errors: a word that is none of these; a named kind that the backend cannot undergo.
+/// The kinds that `words` asks for of `backend`: "default", "none", "light", "heavy", or names with
+/// commas between them. Of a profile what the backend cannot undergo is left out. Errors: a word
+/// that is none of these; a named kind that the backend cannot undergo.
 [[nodiscard]] Attempt<std::vector<std::string>> choose_faults(std::string_view words,
                                                               Backend& backend);
 
 /// The faults that a backend of this kind supports, and this machine forbids, with the reasons.
 [[nodiscard]] std::map<std::string, std::string> forbidden_faults(const FaultPowers& powers);
 /// Whether `words` asks for whatever the backend supports, and so for those too.
-[[nodiscard]] bool names_all_faults(std::string_view words);
+[[nodiscard]] bool names_all_faults(std::string_view words, const FaultPowers& powers);
+/// Whether the backend is a table that gets faults unless the user asks for none.
+[[nodiscard]] bool has_default_faults(const FaultPowers& powers);
 
 [[nodiscard]] inline bool is_simulated_table(const FaultPowers& powers) {
   return powers.simulation != nullptr && powers.api != nullptr;

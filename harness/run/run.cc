@@ -34,6 +34,7 @@
 #include "harness/workload/plan/script_rules.h"
 #include "harness/workload/plan/split_mix.h"
 #include "harness/workload/table/gap_table.h"
+#include "harness/workload/table/offer.h"
 
 namespace causalcheck {
 namespace {
@@ -125,6 +126,15 @@ RunResult Runner::Parts::run_undisturbed(const Plan& plan, const History* record
   if (folder_ != nullptr) folder_->watch_file_calls(meets_disk_faults(plan));
   has_lost_stretch_ = false;
   RunResult result = run_once(plan, recorded, guide);
+  // The contract may depend on the run's options, or have changed since the plan was saved.
+  if (const FaultSet fatal =
+          info_.api_options && api_ != nullptr && !plan.faults.empty() && !abandoned_
+              ? faults_not_survived(offer_of_last_run(*api_).contract) & faults_of(plan.faults)
+              : FaultSet();
+      !fatal.empty()) {
+    spared_plan_ = without_faults(plan, fatal);
+    return run_undisturbed(spared_plan_, recorded, guide);
+  }
   if (has_lost_stretch_) {
     const std::optional<std::string> down =
         reporter_ == nullptr ? std::nullopt : reporter_->went_down();
@@ -229,7 +239,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
   const auto down = reporter_ == nullptr ? std::nullopt : reporter_->went_down();
   const bool can_shrink =
       !down || info_.api_options || (reporter_->adapter_has_exited() && on_threads_);
-  if (can_shrink && plan.records_calls && recorder_.has_unexplained_errors()) {
+  if (can_shrink && recorder_.has_unexplained_errors()) {
     add_unexplained_errors(history(), result);
   }
   if (down) note_went_down(*down + advice_on_values(recorder_), result);
@@ -251,8 +261,7 @@ RunResult Runner::Parts::run_once(const Plan& plan, const History* recorded, Gui
                                                : result.switches_inside;
   if (simulation_ != nullptr && api_ != nullptr) {
     // The scheduler does not count inside the calls of a table, and not every table lets them
-    // overlap. For a table of text that never waits, races are only a gap: released tests rely on
-    // it.
+    // overlap. For a table of text that never waits, races are only a gap.
     if (is_of_api(plan.script)) result.switches_inside = result.overlaps_inside;
     result.interleaves = result.interleaves && offer_.overlaps && !offer_.takes_cascade;
   }
@@ -318,8 +327,7 @@ Declaration Runner::Parts::declaration_of(const Plan& plan) const {
   const Datum offer = api_ == nullptr     ? Datum()
                       : info_.api_options ? api_->api_offer_of_run()
                                           : api_->api_offer();
-  Declaration checked =
-      checked_in(plan, options_.settings, promises_of(declared_), offer["contract"]);
+  Declaration checked = checked_in(plan, options_.settings, declared_, offer);
   if (options_.settings.may_lack_contract && simulation_ != nullptr)
     checked = with_contract(checked, offer["contract"]);
   if (folder_ != nullptr && !(faults_of(plan.faults) & kFaultsOfFolder).empty())
@@ -345,15 +353,10 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
     info_.topics = name_topics(plan);
   }
   recorded_.is_scripted = !plan.script.empty();
-  recorded_.records_calls = plan.records_calls;
   info_.power_loss.reset();
   if (faults_of(plan.faults).contains(FaultKind::kPowerLoss)) info_.power_loss = plan.file_system;
-  info_.zeroes_any_byte = plan.zeroes_any_byte;
-  info_.pairs_clients = plan.records_calls && plan.seed % 2 == 1;
-  info_.varies_services = plan.records_calls;
+  info_.pairs_clients = plan.seed % 2 == 1;
   info_.api_options = is_of_api(plan.script) ? std::optional(plan.options) : std::nullopt;
-  info_.calls_of_older_plan = calls_of_older(plan);
-  info_.saved_prefix = saved_prefix_of(plan);
   if (info_.api_options && api_ == nullptr) {
     return RunFailure{Kind::kBackend,
                       "the script needs an adapter that is a table (docs/reference/tables.md)"};
@@ -374,16 +377,12 @@ std::optional<RunFailure> Runner::Parts::drive(const Plan& plan, const History* 
   }
   if (!offer_.library.takes_points && has_points(plan.script)) {
     return RunFailure{Kind::kBackend,
-                      "the script has buggify, which needs a table and the library that comes "
-                      "with this program"};
+                      "the script has buggify, which needs a table whose offer has points"};
   }
   if (driver_ == Driver::kNetwork) network_.before_reset(has_lost_stretch_);
   info_.network_seed = static_cast<std::uint32_t>(split_mix(plan.seed));
   prepare_faults(plan, recorded);
-  if (simulation_ != nullptr) {
-    simulation_->prepare(plan.seed);
-    simulation_->follow_rules(plan.choices ? plan.simulation_rules : kSimulationRules);
-  }
+  if (simulation_ != nullptr) simulation_->prepare(plan.seed);
   try {
     const Result<void> ready = resets_.reset(info_, on_threads_);
     if (guide != nullptr) guide->run_begins(info_.id);
@@ -471,13 +470,9 @@ std::optional<RunFailure> Runner::Parts::new_misuse() {
   return RunFailure{RunFailure::Kind::kMisuse, std::move(text)};
 }
 
-// A plan without `records_calls` gets calls only to name its methods and values in explanations.
 const History& Runner::Parts::history() {
   if (powers_.remote != nullptr) return remote_run_.history;
-  const bool is_plain = recorder_.variants().empty() && recorder_.unusual_values().empty();
-  if (abandoned_ || (!recorded_.records_calls && is_plain) || std::exchange(is_described_, true)) {
-    return recorder_.history();
-  }
+  if (abandoned_ || std::exchange(is_described_, true)) return recorder_.history();
   // The history of a deterministic run cannot hold what is new in each run.
   const auto edit = [this](std::string& text) {
     if (!on_threads_) hide_names_of_run(info_.id, text);
@@ -497,7 +492,6 @@ LastRun Runner::Parts::last_run() {
           clients_.cascade().could(),
           on_threads_,
           folder_ != nullptr,
-          simulation_ != nullptr,
           powers_.remote == nullptr ? nullptr : &remote_run_};
 }
 

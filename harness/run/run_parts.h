@@ -96,7 +96,7 @@ class Runner::Parts {
   [[nodiscard]] EndingClock ending_clock(const FaultInjector& faults) const;
   [[nodiscard]] Declaration declaration_of(const Plan& plan) const;
   void prepare_faults(const Plan& plan, const History* recorded);
-  void require_recovery(const Plan& plan);
+  void require_recovery();
   std::optional<std::string> drive_api(const Plan& plan);
   std::optional<std::string> drive_script(const Plan& plan);
   std::optional<std::string> drive_until_settled(const Plan& plan);
@@ -145,6 +145,7 @@ class Runner::Parts {
   bool keeps_calls_ = false;       // its explicit plan says what each call drew
   bool has_lost_stretch_ = false;  // so it is made again, call by call
   Plan renewing_plan_{};           // that of the last run which was made again with new connections
+  Plan spared_plan_{};             // likewise, without the faults that its store does not survive
   bool is_described_ = false;      // its history has all the calls that it will have
   RecordedRun recorded_{};
   RemoteRun remote_run_{};

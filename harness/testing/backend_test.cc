@@ -296,10 +296,12 @@ Attempt<void> fit_to_backend(const BackendTestOptions& options, const TestVariab
     return validate(campaign);
   }
   const std::string& words = variables.faults.empty() ? options.faults : variables.faults;
-  Attempt<std::vector<std::string>> faults = choose_faults(words, **first);
+  Attempt<std::vector<std::string>> faults =
+      choose_faults(options.every_interleaving && words == "default" ? "none" : words, **first);
   if (!faults) return faults.error();
   campaign.plan.faults = *std::move(faults);
-  if (names_all_faults(words)) campaign.forbidden_faults = forbidden_faults(powers_of(**first));
+  if (names_all_faults(words, powers_of(**first)))
+    campaign.forbidden_faults = forbidden_faults(powers_of(**first));
   campaign.small_programs = is_simulated_table(powers_of(**first));
   const bool is_in_turns = campaign.plan.environment.contains(kThreadsVariable) &&
                            powers_of(**first).simulation != nullptr;

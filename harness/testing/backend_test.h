@@ -37,8 +37,8 @@ struct BackendTestOptions {
   std::uint64_t seed = 1;                          // the first one
   std::uint64_t runs = 100;                        // one seed each
   std::optional<std::chrono::nanoseconds> time{};  // no run begins after that
-  /// As `causalcheck fuzz --faults` takes it: "none", "light", "heavy", or kinds with commas. The
-  /// default is all faults for a set of nodes, and otherwise none.
+  /// As `causalcheck fuzz --faults` takes it: "none", "light", "heavy", or kinds with commas. By
+  /// default a table in a folder and a set of nodes get those that their contract survives.
   std::string faults = "default";
   /// How the runs are judged, where not as the backend declares.
   SettingsOverride settings{};

@@ -170,7 +170,7 @@ class Crashes(CausesTest):
     def fuzz(self, words: str, code: int = 1, flags: str = FIND_ONLY) -> Any:
         self.write("store.py", PRINTS)
         self.write("words", words)
-        result = self.result(f"fuzz 'exec:python3 -S store.py' --seed 1 --jobs 1 --runs {60 if code else 12} --events 30 {flags}", code)
+        result = self.result(f"fuzz 'exec:python3 -S store.py' --seed 1 --jobs 1 --runs {60 if code else 12} --events 30 --faults none {flags}", code)
         return result["violations"][0] if code == 1 else result
 
     def test_every_sanitizer_is_heard(self) -> None:

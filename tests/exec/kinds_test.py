@@ -39,7 +39,7 @@ class Counts(KindsTest):
         self.assertRegex(said, r"kinds of run +runs +calls +seconds +share\n +map +2 +[\d,]+ +[\d.]+ +\d+ %\n +trial-calls ")
 
     def test_the_kinds_for_which_the_time_ended_are_named(self):
-        result = self.fuzz(LEDGER, "--time 1ms")
+        result = self.fuzz(LEDGER, "--time 1ms --faults none")
         (line,) = [line for line in result["not_tested"] if line["id"] == "short-time"]
         self.assertRegex(line["text"], "generations.*soak")
         self.assertEqual(line.get("gaps", []), [])

@@ -130,11 +130,11 @@ class Scripts(OnePathTest):
 
 class Costs(OnePathTest):
     def test_reopening_keeps_the_process(self) -> None:
-        self.fuzz(FOLDER, "none", "--runs 100")
+        self.fuzz(FOLDER, "none", "--runs 100 --faults none")
         self.assertLess(len(self.read("starts")), 15)
 
     def test_data_in_a_global_variable_are_missed_in_a_new_process(self) -> None:
-        self.assertIn("inNewProcess", self.read(self.breaks(FOLDER, "global", "--runs 200")["artifact"] + "/plan.json"))
+        self.assertIn("inNewProcess", self.read(self.breaks(FOLDER, "global", "--runs 200 --faults none")["artifact"] + "/plan.json"))
 
     def test_the_first_run_does_not_wait_for_the_search_for_a_capacity(self) -> None:
         self.fuzz(COUNTED, "none", "--runs 1")

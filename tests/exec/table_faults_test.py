@@ -109,12 +109,12 @@ class Combinations(ProgramTest):
         return self.sh(f"causalcheck fuzz 'exec:python3 store.py {bug}' {fixed} {flags}", code, PYTHONPATH=f"{SOURCE}/libraries/python")
 
     def test_a_listing_that_skips_the_checksum_shows_only_after_corruption(self):
-        self.fuzz(FILE, "unverified", "--runs 10", 0)
+        self.fuzz(FILE, "unverified", "--runs 10 --faults none", 0)
         self.fuzz(FILE, "none", "--faults corruption --runs 10", 0)
         self.assertIn("entries()", self.fuzz(FILE, "unverified", "--faults corruption --events 12 --runs 300", 1))
 
     def test_a_torn_bulk_write_shows_only_after_a_crash(self):
-        self.fuzz(FILE, "torn", "--runs 10", 0)
+        self.fuzz(FILE, "torn", "--runs 10 --faults none", 0)
         self.fuzz(FILE, "none", "--faults crash --runs 8", 0)
         self.assertIn("putMany(", self.fuzz(FILE, "torn", "--faults crash --events 20 --runs 300", 1))
 
@@ -141,11 +141,11 @@ from causalcheck.api import serve
 serve(lambda env: {"put": (rows := {}).__setitem__, "get": rows.get, "maintain": lambda: time.sleep(0.1)}, disposable=True)""")
         script = [{"invoke": "put", "args": ["a", "v1"], "reconnects": True}, *[{"invoke": "maintain", "args": []}] * 120,
                   {"invoke": "get", "args": ["a"]}]
-        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": "exec:python3 store.py", "script": script}))
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "backend": "exec:python3 store.py", "script": script}))
         self.sh("causalcheck replay plan.json --times 1 --stall-timeout 10s", PYTHONPATH=f"{SOURCE}/libraries/python")
 
     def test_a_bulk_write_is_torn_only_by_a_failover(self):
-        self.fuzz(FAILOVER, "torn", "--runs 10", 0)
+        self.fuzz(FAILOVER, "torn", "--runs 10 --faults none", 0)
         self.fuzz(FAILOVER, "none", "--faults crash --long-faults all --runs 6", 0)
         self.assertIn("putMany(", self.fuzz(FAILOVER, "torn", "--faults crash --long-faults all --runs 300", 1))
 

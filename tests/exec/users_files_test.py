@@ -39,7 +39,7 @@ class UsersFilesTest(ProgramTest):
         (self.folder / "mine").mkdir()
         self.write("mine/jobs.json", MINE)
 
-    def fuzz(self, code: int, flags: str = "--runs 3", **variables: str) -> str:
+    def fuzz(self, code: int, flags: str = "--runs 3 --faults none", **variables: str) -> str:
         return self.sh(f"causalcheck fuzz 'exec:python3 -S queue_table.py' --seed 1 --events 12 {FIND_ONLY} {flags}", code, **variables)
 
     def expect_stop(self, name: str, flags: str = "--runs 3", **variables: str) -> None:

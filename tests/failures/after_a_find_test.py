@@ -24,7 +24,7 @@ class Failures(ProgramTest):
         self.needs(shutil.which("node"), "node")
 
     def keep(self, backend, *script, kind="00000000", **judged_by):
-        plan = {"format": "causalcheck-plan", "version": 1, "backend": backend, "store": "disposable", "script": script}
+        plan = {"format": "causalcheck-plan", "version": 2, "backend": backend, "store": "disposable", "script": script}
         (self.folder / "kept").mkdir(exist_ok=True)
         self.write("plan.json", json.dumps(plan))
         self.write("kept/one.json", json.dumps({"format": "causalcheck-corpus", "version": 1, "class": kind, "sentence": "",
@@ -113,13 +113,13 @@ class Shrunk(Failures):
 
     def test_candidates_without_faults_share_a_process(self):
         self.write("a.js", self.FOLDER)
-        shrunk = self.shrunk("a.js", STARTS=f"{self.folder}/starts")["shrunk"]
+        shrunk = self.shrunk("a.js", "--faults none", STARTS=f"{self.folder}/starts")["shrunk"]
         self.assertLessEqual(shrunk["calls"], 5)
         self.assertLess(2 * len(self.read("starts")), shrunk["runs"])
 
     def test_a_failure_of_only_the_first_store_of_a_process_shrinks(self):
         self.write("a.js", self.FOLDER)
-        self.assertLessEqual(self.shrunk("a.js", "--events 12", FOUND=f"{self.folder}/causalcheck-out", STARTS=f"{self.folder}/starts")["shrunk"]["calls"], 5)
+        self.assertLessEqual(self.shrunk("a.js", "--events 12 --faults none", FOUND=f"{self.folder}/causalcheck-out", STARTS=f"{self.folder}/starts")["shrunk"]["calls"], 5)
 
     def test_a_bug_at_every_eleventh_write_shrinks(self):
         self.write("a.js", API + """// The file arms the bug, so that a long run finds it.

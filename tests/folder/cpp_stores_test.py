@@ -8,13 +8,14 @@ from tests.program import FIND_ONLY, SOURCE, UNTIMED, ProgramTest
 
 STORES = os.environ.get("SMALL_STORES")
 HEAD = '#include "adapters/folder/folder_store.h"\n#include "tests/folder/small_stores.h"\nnamespace stores = causalcheck::small_stores;\n'
-COMPILE = f"{os.environ.get('COMPILER')} -std=c++20 -Wall -Wextra -Werror $CXXFLAGS -O0 -I{SOURCE} user.cc"
+COMPILE = f"{os.environ.get('COMPILER')} -std=c++23 -Wall -Wextra -Werror $CXXFLAGS -O0 -I{SOURCE} user.cc"
 
 
 class CppStores(ProgramTest):
     def fuzz(self, store, bug="", flags=f"--runs 400 {UNTIMED}"):
         self.env["BUG"] = bug
-        result = self.result(f"fuzz 'exec:{STORES} {store}' --seed 1 {flags}", 1 if bug else 0)
+        faults = "" if "--faults" in flags else "--faults none"
+        result = self.result(f"fuzz 'exec:{STORES} {store}' --seed 1 {flags} {faults}", 1 if bug else 0)
         return result["violations"][0] if bug else result
 
     def expect_test(self, test, rest, libraries=""):
@@ -74,6 +75,6 @@ class CppStores(ProgramTest):
         for name in ("leveldb", "lmdb", "rocksdb", "sqlite"):
             with self.subTest(name):
                 self.needs_adapter(name)
-                self.assertRegex(self.sh(f"causalcheck fuzz '{name}?api=on' --seed 1 --runs 30 --events 60"), "called .*(.|\n)*scan")
+                self.assertRegex(self.sh(f"causalcheck fuzz '{name}?api=on' --seed 1 --runs 30 --events 60 --faults none"), "called .*(.|\n)*scan")
                 self.assertIn("leave the address out", self.sh(f"causalcheck fuzz '{name}:mine?api=on'", 3))
                 self.assertIn("reads= does not apply", self.sh(f"causalcheck fuzz '{name}?api=on&reads=feed'", 3))

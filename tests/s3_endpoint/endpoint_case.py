@@ -24,7 +24,7 @@ class EndpointCase(SimulationCase):
 
     def replay(self, program: str, script: list[Any], code: int = 0, flags: str = "", **members: object) -> str:
         script = [*script, {"invoke": "get", "args": ["z"]}]  # a run without a result has no verdict
-        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": f"exec:{program}",
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "backend": f"exec:{program}",
                                             "store": "disposable", "script": script, **members}))
         return self.sh(f"causalcheck replay plan.json --times 1 {flags}", code)
 

@@ -49,10 +49,9 @@ class Faults(EndpointCase):
         said = self.sh(f"causalcheck fuzz 'exec:{PROBE} operations' --faults restart-client --seed 1 --runs 20 --events 6 --jobs 1 --verbose")
         self.assertRegex(said, r"restart-client +armed in \d+ runs?, fired [1-9]")
 
-    def test_simulated_s3_answers_500_too_but_not_in_a_plan_of_older_rules(self):
+    def test_simulated_s3_answers_500_too(self):
         script = [{"invoke": "increment", "args": ["a", 1], "hold": {"write": 1}, "faults": [{"inject": "drop-answer", "how": 8}]}]
         self.assertIn("500 after the effect", self.replay(f"{LAKE} simulated commits-twice", script, 1))
-        self.assertIn("response lost", self.replay(f"{LAKE} simulated commits-twice", script, 0, choices=[], simulation_rules=2))
 
 
 class Clients(EndpointCase):
@@ -128,7 +127,7 @@ class PlantedBugs(EndpointCase):
 
     def test_a_store_with_one_writer_holds_without_a_race_and_its_bug_is_found(self):
         fuzz = f"causalcheck fuzz 'exec:{LAKE}' --clients 1 --seed 1 --runs 10 --events 8 --jobs 1"
-        self.assertIn("races inside the store: the test has one client", self.sh(fuzz))
+        self.assertIn("races inside the store: the test has one client", self.sh(f"{fuzz} --faults none"))
         self.sh(f"{fuzz} --faults restart-client")
         self.find("commits-twice", "drop-answer", f"--clients 1 {FIND_ONLY}")
 

@@ -44,7 +44,7 @@ class Guard(EndpointCase):
         self.assertEqual(select.select([tcp, udp], [], [], 0)[0], [tcp, udp])
 
     def test_without_the_guard_the_first_read_has_to_reach_the_endpoint(self):
-        self.fuzz("caches memory", 0, "--clients 1")
+        self.fuzz("caches memory", 0, "--clients 1 --faults none")
         self.write("facts", "")
         self.assertIn("has sent no request to the S3 endpoint", self.fuzz("caches memory", 4, "--clients 1", WITHOUT_SECCOMP))
         self.assertEqual(self.facts(), [])
@@ -55,7 +55,7 @@ class Guard(EndpointCase):
         self.fuzz("operations caches", 0, sandbox=WITHOUT_SECCOMP)
 
     def test_its_operations_have_to_send_some(self):
-        said = self.sh(f"causalcheck fuzz 'exec:{PROBE} memory operations' --seed 1 --runs 3 --events 20 --jobs 1 --clients 1", 4)
+        said = self.sh(f"causalcheck fuzz 'exec:{PROBE} memory operations' --seed 1 --runs 3 --events 20 --jobs 1 --clients 1 --faults none", 4)
         self.assertIn("has sent no request to the S3 endpoint in its first calls", said)
 
     def test_a_misspelt_verb_is_named(self):

@@ -63,7 +63,7 @@ CONFLICT = [{"invoke": "put", "args": ["new", "v1"], "hold": {"write": 2}, "faul
 
 class Uploads(EndpointCase):
     def check(self, command: str) -> None:
-        fuzz = f"--seed 1 --events 8 --clients 1 --jobs 1 --vary keys {FIND_ONLY}"
+        fuzz = f"--seed 1 --events 8 --clients 1 --jobs 1 --vary keys --faults none {FIND_ONLY}"
         self.result(f"fuzz 'exec:{command} overtaken' {fuzz} --runs 200", 1)
         self.result(f"fuzz 'exec:{command}' {fuzz} --runs 10")
         self.assertRegex(self.replay(f"{command} retries", CONFLICT, 1), "(?s)-> 409.*-> 404")

@@ -102,7 +102,9 @@ class Failing : public ::testing::Test {
 };
 
 TEST_F(Failing, Memory) { expect_store_holds(&rows_in_memory, {.disposable = true, .events = 20}); }
-TEST_F(Failing, Folder) { expect_store_holds(&rows_in_folder, {.folder = true, .events = 20}); }
+TEST_F(Failing, Folder) {
+  expect_store_holds(&rows_in_folder, {.folder = true, .faults = "none", .events = 20});
+}
 TEST_F(Failing, Turns) {
   expect_store_holds(&rows_in_memory, {.disposable = true, .simulate = true, .events = 20});
 }
@@ -117,20 +119,20 @@ TEST_F(Failing, BesideAThread) {
   done.set_value();
   waiter.join();
 }
-CAUSALCHECK_TEST(Older, Folder, &rows_in_folder, {.events = 20});
+CAUSALCHECK_TEST(Older, Folder, &rows_in_folder, {.events = 20, .faults = "none"});
 
 TEST(Second, OfTwoStores) {
   std::atomic<int> opened{0};
   expect_store_holds([&opened](ApiEnvironment& env) { return ++opened, rows_in_memory(env); },
                      {.disposable = true, .events = 20});
   EXPECT_GT(opened, 0);
-  expect_store_holds(&rows_in_folder, {.folder = true, .events = 20});
+  expect_store_holds(&rows_in_folder, {.folder = true, .faults = "none", .events = 20});
 }
 
 TEST(Second, HasArgumentsAndDirectory) {
   ASSERT_EQ(std::ranges::count(::testing::internal::GetArgvs(), "--engine=a b"), 1);
   ASSERT_EQ(::chdir("below"), 0);
-  expect_store_holds(&rows_in_folder, {.folder = true, .events = 20});
+  expect_store_holds(&rows_in_folder, {.folder = true, .faults = "none", .events = 20});
 }
 
 // Each key is a file in the user's directory. The store interrupts its own test.
@@ -162,7 +164,7 @@ template <class>
 class Typed : public ::testing::Test {};
 TYPED_TEST_SUITE(Typed, ::testing::Types<int>, TypeName);
 TYPED_TEST(Typed, HasAnyName) {
-  expect_store_holds(&rows_in_folder, {.folder = true, .events = 20});
+  expect_store_holds(&rows_in_folder, {.folder = true, .faults = "none", .events = 20});
 }
 
 TEST(Later, Runs) {}

@@ -1,8 +1,7 @@
 import {test} from 'causalcheck/node-test';
 
-// For a store on disk, open it in the `folder` that this function gets, and add `folder: true, faults: 'heavy'` to the options.
+// For a store on disk, open it in the `folder` that this function gets, and add `folder: true` to the options.
 // That brings crashes, power losses and I/O errors.
-// If every read shows the latest write, add `contract: {consistency: 'linearizable'}` to the table.
 // `disposable` lets the test destroy all data of the store. Remove it if the store has any that you want to keep.
 // `strict` fails the test if something could not be tested, and says how to accept that.
 // `jobs` makes runs on each idle processor. Remove it if two stores cannot work at the same time.

@@ -1,8 +1,7 @@
 from causalcheck.testing import Environment, store_test
 
 
-# For a store on disk, open it in `env.folder`, and add `folder=True, faults="heavy"`. That brings crashes, power losses and I/O errors.
-# If every read shows the latest write, add `"contract": {"consistency": "linearizable"}` to the table.
+# For a store on disk, open it in `env.folder`, and add `folder=True`. That brings crashes, power losses and I/O errors.
 # If the store takes any bytes as keys, list the family "bytes" in the contract's "keys".
 # `disposable` lets the test destroy all data of the store. Remove it if the store has any that you want to keep.
 # `strict` fails the test if something could not be tested, and says how to accept that.

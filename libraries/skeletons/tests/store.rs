@@ -1,9 +1,8 @@
 use causalcheck::{Table, Test, AUTO_JOBS};
 use std::collections::HashMap;
 
-// For a store on disk, open it in `_env.folder()`, and add `.folder().faults(&[causalcheck::Fault::Heavy])`.
+// For a store on disk, open it in `_env.folder()`, and add `.folder()`.
 // That brings crashes, power losses and I/O errors.
-// If every read shows the latest write, give the table a contract whose `consistency` is linearizable.
 // If the store takes any bytes as keys, list the family "bytes" in the contract's `keys`.
 // `disposable` lets the test destroy all data of the store. Remove it if the store has any that you want to keep.
 // `jobs` makes runs on each idle processor. Remove it if two stores cannot work at the same time.

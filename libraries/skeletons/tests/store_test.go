@@ -6,8 +6,7 @@ import (
 	"causalcheck"@import@
 )
 
-// For a store on disk, open it in env.Folder, and set Folder, and list causalcheck.Heavy in Faults. That brings crashes, power losses and I/O errors.
-// If every read shows the latest write, give the table a Contract whose Consistency is "linearizable".
+// For a store on disk, open it in env.Folder, and set Folder. That brings crashes, power losses and I/O errors.
 // If the store takes any bytes as keys, list the family "bytes" in the contract's Keys.
 // Disposable lets the test destroy all data of the store. Remove it if the store has any that you want to keep.
 // Jobs makes runs on each idle processor. Remove it if two stores cannot work at the same time.

@@ -26,6 +26,12 @@
 namespace causalcheck::cli {
 namespace {
 
+/// A search has a scope of its own, and one kind of run need not meet each fault of a folder.
+std::string fault_words(const FuzzArguments& a, const FaultPowers& powers) {
+  const bool is_narrowed = a.every_interleaving || (!a.kind.empty() && !has_nodes(powers));
+  return a.faults_given || is_narrowed ? a.faults : "default";
+}
+
 /// A cluster gets all its long faults unless the user names some.
 bool has_default_of_cluster(const FuzzArguments& a, const FaultPowers& powers) {
   return !a.faults_given && a.long_faults != "none" && !a.every_interleaving &&
@@ -51,8 +57,7 @@ Attempt<FaultSet> kinds_asked_for(const FuzzArguments& a, const CampaignOptions&
   const FaultPowers powers = powers_of(backend);
   const FailoverTraits traits =
       powers.failover == nullptr ? FailoverTraits{} : powers.failover->failover_traits();
-  const Attempt<std::vector<std::string>> names =
-      choose_faults(a.faults_given ? a.faults : "default", backend);
+  const Attempt<std::vector<std::string>> names = choose_faults(fault_words(a, powers), backend);
   if (!names) return Refusal::because("--faults: " + names.error().text);
   FaultSet kinds = faults_of(*names);
   const bool has_long_faults = a.long_faults != "none";
@@ -99,10 +104,10 @@ Attempt<void> use_faults(const FuzzArguments& a, Backend& backend, CampaignOptio
   if (!kinds) return kinds.error();
   options.plan.faults = names_of(*kinds);
   if (const FaultPowers powers = powers_of(backend);
-      has_default_of_cluster(a, powers) || names_all_faults(a.faults)) {
+      has_default_of_cluster(a, powers) || names_all_faults(fault_words(a, powers), powers)) {
     options.forbidden_faults = forbidden_faults(powers);
   }
-  if (kinds->empty() && has_nodes(powers_of(backend))) {
+  if (kinds->empty() && has_default_faults(powers_of(backend)) && !a.every_interleaving) {
     options.subject_flags += " --faults none";  // which is not the default there
   }
   if (real_time_nodes(backend) > 0) use_real_time_budgets(a, options);
