@@ -53,7 +53,7 @@ std::optional<std::string> Runner::Parts::drive_script(const Plan& plan) {
     std::optional<std::string> failed = clients_.run(plan, nullptr);
     points_.heal();
     if (const std::optional<std::string>& stall = clients_.replayer().stall()) {
-      if (!failed) require_recovery(plan);  // or its faults were not healed
+      if (!failed) require_recovery();  // or its faults were not healed
       throw RunOverdue(*stall);
     }
     return failed;
@@ -100,13 +100,11 @@ EndingClock Runner::Parts::ending_clock(const FaultInjector& faults) const {
           .catch_up = faults.catch_up()};
 }
 
-// A network's driver does this itself, and the steps of an older simulation are a part of its plan.
-void Runner::Parts::require_recovery(const Plan& plan) {
+// A network's driver does this itself.
+void Runner::Parts::require_recovery() {
   const History& history = bare_history();
   const FaultInjector* const faults = clients_.faults();
-  if (faults == nullptr || history.faults.empty() ||
-      (simulation_ != nullptr && has_older_simulation(plan)))
-    return;
+  if (faults == nullptr || history.faults.empty()) return;
   const EndingRule ending = ending_of(history, ending_clock(*faults));
   if (ending.excuse) note_gap(excuses_, *ending.excuse);
   if (ending.calls.empty()) return;
@@ -144,10 +142,15 @@ std::optional<std::string> Runner::Parts::drive_api(const Plan& plan) {
     recorder_.add_api_calls({&*steps, 1});
   }
   if (has_lost_stretch_) return std::nullopt;
-  require_recovery(plan);
+  require_recovery();
   // A call that the run has given up may still be in the store.
   const auto may_be_open = [](const ApiCall& call) { return call.reply.fatal != FatalEnd::kNone; };
-  if (!offer_.is_in_memory || std::ranges::any_of(bare_history().api_calls, may_be_open))
+  // So may a late request, and a simulation closes its store in steps of its own.
+  const bool takes_close =
+      offer_.is_in_memory ||
+      (offer_.json["closes_store"].is_true() && folder_ == nullptr && simulation_ == nullptr &&
+       cluster_ == nullptr && !offer_.network && bare_history().faults.empty());
+  if (!takes_close || std::ranges::any_of(bare_history().api_calls, may_be_open))
     return std::nullopt;
   if (std::optional<std::string> failure = close_store_of_run(*api_)) {
     recorder_.record_failure(std::string(to_string(StoreFailure::Kind::kCrash)),

@@ -5,6 +5,7 @@
 
 #include "checker/error_facts.h"
 #include "checker/judge/failure_cause.h"
+#include "checker/model/error_class.h"
 
 namespace causalcheck {
 
@@ -20,7 +21,10 @@ std::optional<std::string> close_store_of_run(OffersApi& api) {
                   .fatal = made.error().fatal,
                   .facts = made.error().facts};
   }
-  if (!is_defect(call.reply)) return std::nullopt;
+  const bool has_thrown = call.reply.status == ApiReply::Status::kThrew &&
+                          !(call.reply.facts && model::class_of_error(*call.reply.facts) ==
+                                                    model::ErrorClass::kEnvironment);
+  if (!has_thrown && !is_defect(call.reply)) return std::nullopt;
   return "the store failed when it was closed: " + error_in_one_line(call.reply);
 }
 

@@ -10,11 +10,11 @@
 
 namespace causalcheck {
 
-/// The way of `close` that closes the store itself. Only an offer with `in_memory` gets it.
+/// The way of `close` that closes the store itself.
 inline constexpr const char* kWayToCloseStore = "store";
 
 /// Closes the store of the run, unless the test's keys still have to be removed from it. Returns
-/// the text of a StoreFailure if it crashed or failed an assertion.
+/// the text of a StoreFailure if it crashed, or raised an error that is not of the machine.
 [[nodiscard]] std::optional<std::string> close_store_of_run(OffersApi& api);
 
 /// The text and the frames of an error, as a StoreFailure has them.

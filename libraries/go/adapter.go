@@ -145,8 +145,9 @@ func (a *adapter) describe() (_ object, err error) {
 	a.drawn = a.store.env.drawn
 	contract, inFolder, api := a.store.contract, a.options.Folder, a.store.offer()
 	api["options"], api["clock"], api["probes"] = a.drawn, a.options.Clock, true
-	api["disposable"], api["owned"] = a.options.Disposable || inFolder, a.options.Disposable || inFolder
-	api["cascade"] = a.store.isMap() && contract.TTLMillis == 0 && contract.Durability != "sync"
+	api["disposable"] = a.options.Disposable || inFolder
+	api["closes_store"] = a.store.root.methods["close"] != nil
+	api["cascade"] = a.store.isMap() && contract.TTLMillis == 0 && (contract.Durability == "" || contract.Durability == "write")
 	api["overlaps"], api["stretches"], api["nests"], api["points"] = a.overlaps(), "sequential", true, true
 	if a.overlaps() {
 		api["stretches"], api["bursts"] = "overlapping", true
@@ -155,7 +156,7 @@ func (a *adapter) describe() (_ object, err error) {
 		api["s3"] = true
 	}
 	hello := object{
-		"protocol": 2, "api": api, "in_turn": !a.overlaps(), "key_separator": "-", "keeps": "latest", "deletes": "nothing",
+		"protocol": 2, "library": Version, "api": api, "in_turn": !a.overlaps(), "key_separator": "-", "keeps": "latest", "deletes": "nothing",
 		"folder": inFolder, "closes": inFolder, "remounts": inFolder, "detects_corruption": a.options.DetectsCorruption,
 		"lag_ms": a.options.Lag.Milliseconds(), "strict": a.options.Strict, "untested": append([]string{}, a.options.Untested...),
 	}

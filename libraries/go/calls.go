@@ -4,6 +4,7 @@ package causalcheck
 
 import (
 	"encoding/json"
+	"fmt"
 	"reflect"
 	"runtime"
 	"sync/atomic"
@@ -113,16 +114,25 @@ func (s *store) report(calls []call, replies []reply) object {
 	return object{"results": results, "problems": problems, "times": times}
 }
 
+// shortened cuts the message of an error, which may quote a huge value.
+func shortened(text string) string {
+	const most = 4000
+	if letters := []rune(text); len(letters) > most {
+		return fmt.Sprintf("%s... (%d characters)", string(letters[:most]), len(letters))
+	}
+	return text
+}
+
 // problem returns the status and text of a call's error, and its place and facts if the store may be to blame.
 func (s *store) problem(c call, err error) []any {
 	if status := statusOf(err); status != "threw" {
-		return []any{status, err.Error()}
+		return []any{status, shortened(err.Error())}
 	}
 	var origin []frame
 	if c.on == nil && !s.connects() {
 		origin = originOf(reflect.ValueOf(s.table), c.method)
 	}
-	return []any{"threw", err.Error(), "", factsOf(err, origin)}
+	return []any{"threw", shortened(err.Error()), "", factsOf(err, origin)}
 }
 
 // modelState is a state of the reference: the number of the state before it, and the call that leads from there.

@@ -72,6 +72,9 @@ func (s *store) call(c call) (any, error) {
 	case "reconnect":
 		return s.reconnect(c.client, c.args.String(0))
 	case "close":
+		if c.method == "close.store" {
+			return nil, s.close()
+		}
 		return nil, s.closeWhileBusy(c.method)
 	}
 	table, err := s.tableFor(c.client, c.on)

@@ -162,6 +162,7 @@ class OpenStore {
     if (method === 'reconnect') return this.#reconnect(client, args[0]);
     if (method === 'getAt') return this.#callTable(this.table, method, returns, args);
     if (method === 'reopen') return this.reopen().then(() => null);
+    if (method === 'close.store') return this.close().then(() => null);
     if (method === 'close.whileBusy') return this.#closeWhileBusy();
     const table = this.tableFor(client, on);
     if (isPromise(table)) return table.then((own) => this.#callTable(own, method, returns, args, handle));

@@ -62,7 +62,7 @@ function offerOf(table) {
 
 /** Whether a cascade can run on it: that takes put and get of strings. @param {Table} table */
 function takesCascade({put, get, contract = {}}) {
-  return Boolean(put && get) && contract.keys !== 'number' && !contract.ttl_ms && !contract.stores_null && contract.durability !== 'sync' &&
+  return Boolean(put && get) && contract.keys !== 'number' && !contract.ttl_ms && !contract.stores_null && (contract.durability ?? 'write') === 'write' &&
     [undefined, 'text', 'json'].includes(contract.values);
 }
 
@@ -303,8 +303,9 @@ class ApiAdapter {
     const helpers = Object.fromEntries([...usedHelpers].map(([name, functions]) => [name, sourceOf(functions)]));
     return {...hello, near_misses: undefined, ...(this.isInFolder && {folder: true, closes: true, remounts: true}),
             served_by: {...base._servedBy('api', table), helpers},
-            api: {...offer, options: this.#options, disposable, owned: disposable, probes: true, overlaps: true, cascade,
-                  clock: clock.isInstalled(), stretches: 'overlapping', bursts: true, nests: true, drains: false, reads_nodes: true, points: true,
+            api: {...offer, options: this.#options, disposable, probes: true, overlaps: true, cascade,
+                  clock: clock.isInstalled(), closes_store: Boolean(table.close), stretches: 'overlapping',
+                  bursts: true, nests: true, drains: false, reads_nodes: true, points: true,
                   s3: this.#s3Name ? true : undefined}};
   }
 

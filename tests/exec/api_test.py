@@ -172,7 +172,7 @@ class Adapters(ApiTest):
                                "contract: {ranges: ['gt', 'gte', 'lt', 'lte']}, close: () => require('fs').writeFileSync('left', String([...shared]))})")
         self.assertRegex(self.left_out(command), "clear.*could touch keys of others")
         self.assertEqual(self.read("left"), "mine,keep")
-        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": f"exec:{command}",
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "backend": f"exec:{command}",
                                             "script": [{"invoke": "clear"}, {"invoke": "get", "args": ["mine"]}]}))
         self.assertIn("clear was not called", self.sh("causalcheck replay plan.json", 2))
         self.assertEqual(self.read("left"), "mine,keep")
@@ -182,7 +182,7 @@ class Adapters(ApiTest):
         command = self.adapter("(env, map = new Map()) => ({put: async (k, v) => map.set(k, v), get: async (k) => map.get(k), "
                                "values: () => new Promise((done) => setImmediate(done, map.values()))})")
         for listings in [{"invoke": "values"}] * 70, [{"invoke": "values", "client": client, "burst": 35} for client in "AB"]:
-            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": f"exec:{command}", "script": puts + listings}))
+            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "backend": f"exec:{command}", "script": puts + listings}))
             self.assertIn("holds", self.sh("causalcheck replay plan.json --times 1"))
 
     def test_folded_keys_and_evictions_need_a_line_of_contract(self) -> None:
@@ -296,7 +296,7 @@ class Adapters(ApiTest):
         self.assertIn("lock timeout", result["why"])
         self.assertIn("\n\n  clear() fails: Error: lock timeout\n\n", result["errors"][0]["counterexample"])
 
-    def test_a_close_that_fails_gets_one_warning(self) -> None:
+    def test_a_close_that_fails_breaks(self) -> None:
         self.write("closes.py", "from causalcheck.api import from_mapping, serve\n"
                    "def make(env):\n"
                    "    data = {}\n"
@@ -304,8 +304,8 @@ class Adapters(ApiTest):
                    "serve(make, disposable=True)")
         node = self.adapter("() => { const map = new Map(); return {...fromMap(map), close: () => map.size > 1 && map.free()}; }")
         for command, error in ((node, "TypeError"), ("python3 closes.py", "ZeroDivisionError")):
-            said = self.sh(f"causalcheck fuzz 'exec:{command}' {FIXED} --runs 20")
-            self.assertEqual(said.count(f"warning: closing the store of a run failed: {error}"), 1, said)
+            said = self.sh(f"causalcheck fuzz 'exec:{command}' {FIXED} --runs 20", 1)
+            self.assertIn(f"the store failed when it was closed: {error}", said)
 
     def test_a_store_that_cannot_be_made_has_its_options_named(self) -> None:
         command = self.adapter("({draw}) => fromMap(new Map(draw('rows', [null, 7])))")

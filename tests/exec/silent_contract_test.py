@@ -48,8 +48,8 @@ class SilentContract(ProgramTest):
             with self.subTest(verb):
                 verbs = f"{verb}: verbs.{verb}"
                 self.fuzz(verbs, "--runs 40", 0)
-                self.assertIn("declare atomic: false", self.fuzz(verbs, "--runs 3000 --kind race", 1, BUG=verb))
-                self.fuzz(verbs, "--runs 40 --kind race", 0, BUG=verb, CONTRACT='{"atomic": false}')
+                self.assertIn("  atomic: []\n", self.fuzz(verbs, "--runs 3000 --kind race", 1, BUG=verb))
+                self.fuzz(verbs, "--runs 40 --kind race", 0, BUG=verb, CONTRACT='{"atomic": []}')
 
     def test_a_large_value_that_vanishes_breaks(self) -> None:
         put = "put: (key, value) => write(key, BUG && value.length > 100000 ? undefined : value)"
@@ -60,6 +60,16 @@ class SilentContract(ProgramTest):
         invariant = "invariant: () => (BUG ? ['a page has leaked'] : [])"
         self.fuzz(invariant, "--runs 10", 0)
         self.assertIn("a page has leaked", self.fuzz(invariant, "--runs 10", 1, BUG="1"))
+
+    def test_a_close_that_fails_breaks(self) -> None:
+        close = "close() { if (BUG === 'throws') throw new Error('not flushed'); if (BUG === 'dies' && rows.size > 1) process.abort(); }"
+        self.fuzz(close, "--runs 10", 0)
+        self.assertIn("when it was closed: Error: not flushed", self.fuzz(close, "--runs 10", 1, BUG="throws"))
+        self.assertIn("the run breaks", self.fuzz(close, "--runs 10", 1, BUG="dies"))
+
+    def test_a_crash_at_the_exit_breaks(self) -> None:
+        verbs = "...(process.once('exit', () => BUG && process.kill(process.pid, 'SIGSEGV')) && {})"
+        self.assertIn("at its exit, the adapter was ended by signal 11", self.fuzz(verbs, "--runs 3", 1, BUG="1"))
 
     def test_the_most_calls_of_a_run_are_named(self) -> None:
         self.assertIn("at most 6,250 calls", self.fuzz("has: (key) => rows.has(key)", "--events 50000 --vary none", 0))

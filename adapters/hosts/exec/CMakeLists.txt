@@ -8,6 +8,7 @@ causalcheck_add_adapter(
     debug_terminal.cc debug_terminal.h
     exec_adapter.cc exec_adapter.h
     exec_backend.cc exec_backend.h
+    child_text.cc child_text.h
     exec_channel.cc exec_channel.h
     exec_channel_log.cc exec_channel_store.cc
     exec_failover.cc

@@ -8,9 +8,10 @@
 
 #include "adapters/hosts/disk/outside_files.h"
 #include "adapters/hosts/exec/call_frames.h"
+#include "adapters/hosts/exec/child_text.h"
 #include "adapters/hosts/exec/lock_step/step_protocol.h"
 #include "adapters/support/servers/outside_end.h"
-#include "harness/campaign/runner_report.h"
+#include "harness/campaign/adapter_exits.h"
 #include "harness/formats/json/json_datum.h"
 #include "harness/formats/json/json_text.h"
 #include "harness/report/annotation.h"
@@ -39,9 +40,6 @@ constexpr std::chrono::milliseconds kStuckCheckInterval{100};
 
 constexpr int kExitsPrintedMax = 3;
 
-// Of what it says on standard error, a line is cut off here.
-constexpr std::size_t kWordsLineMax = 500;
-
 // For a child that has not printed a single line.
 constexpr const char* kSilentHint =
     "; it has printed nothing at all: it is still starting, or it buffers its output, as most "
@@ -51,51 +49,9 @@ constexpr const char* kSilentHint =
 constexpr std::size_t kLineShownMax = 300;
 constexpr std::size_t kProblemShownMax = 2000;
 
-// The start of `text`, without secrets. Scrubbing all of a long text would take seconds.
-std::string excerpt_of(std::string_view text, std::size_t bytes_max) {
-  constexpr std::size_t kScrubbedBytes = 32U << 10U;
-  return shown(scrub_secrets(text.substr(0, kScrubbedBytes)), bytes_max);
-}
-
-std::string indented(std::string_view words) {
-  std::string text;
-  while (true) {
-    const std::size_t end = words.find('\n');
-    text += "\n  " + shown(words.substr(0, end), kWordsLineMax);
-    if (end == std::string_view::npos) return text;
-    words.remove_prefix(end + 1);
-  }
-}
-
 // Without its end and its packed calls.
 std::string request_shown(std::string_view line) {
   return shown(line.substr(0, std::min(line.find(kPackedMark), line.size() - 1)), kLineShownMax);
-}
-
-/// How the process of a test has failed, with enough of its output to show the assertion.
-std::string runner_failure_text(const Child& child, const std::string& how) {
-  constexpr int kLinesShown = 40;
-  std::string output = child.log();
-  output.erase(output.find_last_not_of('\n') + 1);
-  std::size_t from = output.size();
-  for (int lines = 0; from > 0; --from) {
-    if (output[from - 1] == '\n' && ++lines == kLinesShown) break;
-  }
-  return how + (output.empty() ? "" : ":" + indented(std::string_view(output).substr(from)));
-}
-
-// The message on one line, and below it the frames, which the library may have appended already.
-Error error_with_frames(ErrorCode code, std::string_view text, const ErrorFacts& facts) {
-  if (const std::size_t top =
-          facts.stack.empty() ? std::string_view::npos : text.find(facts.stack.front());
-      top != std::string_view::npos) {
-    text = text.substr(0, text.rfind('\n', top));
-  }
-  Error error(code, excerpt_of(text, kWordsLineMax));
-  error.facts = scrubbed_facts(facts);
-  for (const std::string& frame : error.facts->stack)
-    error.text += "\n  at " + shown(frame, kWordsLineMax);
-  return error;
 }
 
 Error exited_error(bool lacked_space) {
@@ -157,7 +113,8 @@ void ExecChannel::stop() {
   const std::lock_guard lock(mutex_);
   if (child_ == nullptr) return;
   if (alive_) {
-    const bool has_verdict = setup_.runner && lines_ > 0 && !overdue_ && !adapter_is_debugged;
+    const bool is_answering = lines_ > 0 && !overdue_ && !adapter_is_debugged;
+    const bool has_verdict = setup_.runner && is_answering;
     const std::chrono::nanoseconds wait = has_verdict ? stretched(kTimeToEndTest) : kTimeToEnd;
     const ExecCall call{++ids_, 0, milliseconds_of(wait)};
     const auto deadline = Clock::now() + wait;
@@ -169,6 +126,10 @@ void ExecChannel::stop() {
       const bool has_ended = child_->exit_code() || child_->signal() != 0;
       setup_.runner->add_failure(
           runner_failure_text(*child_, has_ended ? how : "did not finish its teardown in time"));
+    } else if (is_answering && gate_ == nullptr && carrier_ == nullptr &&
+               (child_->exit_code().value_or(0) != 0 || child_->signal() != 0) &&
+               !child_->has_ended_from_outside()) {
+      adapter_exits.add_failure(runner_failure_text(*child_, how));
     }
   }
   earlier_report_ = find_report();
@@ -210,7 +171,7 @@ void ExecChannel::lose_waiting() {
 std::string ExecChannel::last_words() const {
   if (child_ == nullptr) return {};
   const std::string words = child_->last_words();
-  return words.empty() ? std::string() : "; the end of its standard error:" + indented(words);
+  return words.empty() ? std::string() : "; the end of its standard error:" + indented_words(words);
 }
 
 std::optional<std::string> ExecChannel::ended() const {
@@ -536,7 +497,8 @@ void ExecChannel::break_off(const std::string& line, const std::string& why) {
   how_ = "was killed for invalid output";
   has_exited_ = false;
   // A library has written this line from the user's declarations.
-  if (parse_datum(line)["served_by"].is_object()) {
+  if (const Datum said = parse_datum(line);
+      said["served_by"].is_object() || said["library"].is_text()) {
     broken_ = fmt::format("{}: {}{}", spec_, excerpt_of(why, kProblemShownMax), last_words());
     return;
   }

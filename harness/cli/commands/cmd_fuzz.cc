@@ -13,6 +13,7 @@
 
 #include "adapters/hosts/exec/s3_launch.h"
 #include "checker/explain/whole_run.h"
+#include "harness/campaign/adapter_exits.h"
 #include "harness/campaign/machine_load.h"
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/commands/fuzz/fuzz_arguments.h"
@@ -197,6 +198,10 @@ void run_with_progress(CampaignOptions options, const Tested& tested, Logbook& l
     outcome.campaign = std::move(opened.campaign);
   } else {
     outcome.campaign = run_campaign(options);
+  }
+  if (const auto how = adapter_exits.failure();
+      how && outcome.campaign.verdict.verdict == Verdict::kHolds) {
+    outcome.campaign.verdict = {Verdict::kBreaks, "at its exit, the adapter " + *how};
   }
   if (tested.search) outcome.searched.every = tested.search->tally();
   tell_interruption(outcome.campaign);
@@ -400,10 +405,10 @@ void add_fuzz_flags(CLI::App* command, FuzzArguments* a) {
   command
       ->add_option(
           "--faults", a->faults,
-          "Faults to inject: none, light, heavy, or a list; see docs/reference/faults.md. A "
-          "cluster file or a set of nodes gets all its faults by default")
+          "Faults to inject: none, light, heavy, or a list; see docs/reference/faults.md. By "
+          "default a folder, a bucket, a cluster or a set of nodes gets the faults that it "
+          "survives")
       ->type_name("PROFILE|LIST")
-      ->capture_default_str()
       ->each([given = &a->faults_given](const std::string&) { *given = true; });
   command
       ->add_option(

@@ -296,6 +296,8 @@ class OpenStore:
             await self.close()
             self.table = await self.settled(self.open_table())
             return None
+        if method == "close.store":
+            return await self.close()
         if method == "close.whileBusy":
             return await self.close_while_busy()
         table = await self.table_for(client, on)

@@ -143,7 +143,7 @@ def _takes_cascade(store: OpenStore) -> bool:
     contract = store.contract
     return bool(store.table.get("put") and store.table.get("get") and contract.get("keys") != "number" and not has_byte_keys(contract)
                 and contract.get("values", "text") in ("text", "json") and not contract.get("ttl_ms")
-                and not contract.get("stores_null") and contract.get("durability") != "sync")
+                and not contract.get("stores_null") and contract.get("durability") in (None, "write"))
 
 
 def _refuse(*_: object) -> None:
@@ -302,7 +302,7 @@ class _ApiAdapter(_Adapter):
         offer = self.offer_of(store)
         self.take_store(store)
         overlaps = self.is_simulated or not self.hello["in_turn"] or bool(self.hello.get("process_per_client"))
-        offer.update(options=self.options, disposable=self.is_disposable, owned=self.is_disposable, probes=True,
+        offer.update(options=self.options, disposable=self.is_disposable, probes=True, closes_store=bool(store.table.get("close")),
                      overlaps=overlaps, cascade=_takes_cascade(store), clock=Clock.is_installed, stretches="sequential", drains=False,
                      reads_nodes=True, bursts=True, nests=True, points=True, **({"s3": True} if self.s3_name else {}))
         if self.network:

@@ -93,14 +93,15 @@ impl<'a> Adapter<'a> {
         self.options = Value::Object(lock(&store.env.drawn).clone());
         let api = object! {
             "options": self.options.clone(), "clock": test.has_clock, "probes": true,
-            "disposable": test.is_disposable, "owned": test.is_disposable,
-            "cascade": table.is_map() && contract["ttl_ms"].int() == 0 && contract["durability"].text() != "sync",
+            "disposable": test.is_disposable, "closes_store": table.has("close"),
+            "cascade": table.is_map() && contract["ttl_ms"].int() == 0 && matches!(contract["durability"].text(), "" | "write"),
             "overlaps": store.overlaps, "stretches": if store.overlaps { "overlapping" } else { "sequential" },
             "bursts": true,
             "nests": true, "points": true, "s3": self.s3_name.is_some().then_some(true),
         };
         let hello = object! {
-            "protocol": 2, "api": self.offer(&store)?.merged(api), "in_turn": !store.overlaps, "key_separator": "-",
+            "protocol": 2, "library": env!("CARGO_PKG_VERSION"),
+            "api": self.offer(&store)?.merged(api), "in_turn": !store.overlaps, "key_separator": "-",
             "keeps": if contract["evicts"].is_true() || contract["capacity"].given().is_some() { "cache" } else { "latest" },
             "deletes": if table.has("delete") { "nothing" } else { "none" },
             "folder": test.has_folder, "closes": test.has_folder, "remounts": test.has_folder,

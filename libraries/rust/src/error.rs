@@ -120,12 +120,24 @@ impl Problem {
 
     pub fn of(error: &Error) -> Self {
         let status = status_of(error);
-        Self { status, text: if status == "skipped" { String::new() } else { error.to_string() }, facts: facts_of(error) }
+        Self {
+            status,
+            text: if status == "skipped" { String::new() } else { shortened(error.to_string()) },
+            facts: facts_of(error),
+        }
     }
 
     /// The status, the text, the place and the facts. The place is empty, because the facts have the stack.
     pub fn into_items(self) -> [Value; 4] {
         [self.status.into(), self.text.into(), "".into(), self.facts]
+    }
+}
+
+/// The message of an error may quote a huge value.
+fn shortened(text: String) -> String {
+    match text.char_indices().nth(4000) {
+        Some((end, _)) => format!("{}... ({} characters)", &text[..end], text.chars().count()),
+        None => text,
     }
 }
 
