@@ -13,6 +13,10 @@ inline constexpr std::string_view kNotReduced = ", not reduced";
 inline constexpr std::string_view kOfNewStore = ", a new store";
 /// Begins an element of Violation::needed_faults that says which file call an I/O error has met.
 inline constexpr std::string_view kFailedFileCall = "a failed ";
+/// Begins a Violation::extent which says that the failure needs one certain key.
+inline constexpr std::string_view kOfOneKey = "the key ";
+/// The extent of a loss that needs more than plain writes, and no certain key.
+inline constexpr std::string_view kOfSomeWrites = "some writes";
 
 /// Whether a violation with this cause can be told from other bugs of its kind.
 [[nodiscard]] constexpr bool names_one_bug(std::string_view cause) {

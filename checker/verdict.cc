@@ -138,6 +138,10 @@ std::string fingerprint_with(const Violation& violation, const std::vector<std::
   return fingerprint({kind_fingerprint(violation), "needs", list});
 }
 
+std::string fingerprint_of_extent(const std::string& of_faults, std::string_view extent) {
+  return extent.empty() ? of_faults : fingerprint({of_faults, "loses", extent});
+}
+
 /// A shrunk run may keep faults that only hold messages up until the one that matters can hit. So
 /// this also tries `faults` without such ones, from the place `first` on.
 bool matches_faults(const Violation& violation, const std::vector<std::string>& faults,
@@ -150,7 +154,11 @@ bool matches_faults(const Violation& violation, const std::vector<std::string>& 
     fewer.erase(fewer.begin() + static_cast<std::ptrdiff_t>(i));
     if (matches_faults(violation, fewer, i, digits)) return true;
   }
-  return fingerprint_with(violation, faults) == digits;
+  // A failure may need its key only by chance.
+  const std::string whole = fingerprint_with(violation, faults);
+  return whole == digits || fingerprint_of_extent(whole, violation.extent) == digits ||
+         (violation.extent.starts_with(kOfOneKey) &&
+          fingerprint_of_extent(whole, kOfSomeWrites) == digits);
 }
 
 bool is_failed_file_call(const std::string& fault) { return fault.starts_with(kFailedFileCall); }
@@ -178,8 +186,10 @@ std::optional<std::string> fingerprint_of_failed_file_call(const Violation& viol
 
 std::string fingerprint(const Violation& violation) {
   if (const auto own = fingerprint_of_failed_file_call(violation)) return *own;
-  if (violation.needed_faults)
-    return fingerprint_with(violation, kinds_among(*violation.needed_faults));
+  if (violation.needed_faults) {
+    return fingerprint_of_extent(fingerprint_with(violation, kinds_among(*violation.needed_faults)),
+                                 violation.extent);
+  }
   if (violation.cause.empty()) return kind_fingerprint(violation);
   return fingerprint({to_string(violation.guarantee), violation.cause});
 }

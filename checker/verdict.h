@@ -139,6 +139,8 @@ struct Violation {
   /// The kinds of fault that its shrunk run has, sorted, if `cause` does not tell it from other
   /// bugs.
   std::optional<std::vector<std::string>> needed_faults{};
+  /// With those, of a wrong result after a kill or a power loss: which writes the store loses.
+  std::string extent{};
   bool operator==(const Violation&) const = default;
 };
 

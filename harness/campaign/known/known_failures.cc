@@ -118,7 +118,8 @@ std::string reason_for(const Violation& violation, const std::string& sentence) 
   std::string text = fmt::format("{}: {}", to_string(violation.guarantee), sentence);
   if (!violation.needed_faults) return text;
   if (violation.needed_faults->empty()) return text + " (needs no fault)";
-  return fmt::format("{} (needs {})", text, fmt::join(*violation.needed_faults, ", "));
+  return fmt::format("{} (needs {}{}{})", text, fmt::join(*violation.needed_faults, ", "),
+                     violation.extent.empty() ? "" : "; loses ", violation.extent);
 }
 
 }  // namespace
@@ -181,6 +182,10 @@ void accept_known(std::vector<KnownFailure>& known, Report& report, std::uint64_
     if (line == known.end() || line->is_over || !line->example.empty()) continue;
     if (names_one_bug(one->cause) && line->fingerprint != kind_fingerprint(*one)) continue;
     line->example = reason_for(*one, say(*one));
+    if (!one->extent.empty() && line->fingerprint != fingerprint(*one)) {
+      line->example += fmt::format("\nThis narrower line can replace it:\n{} {} {}",
+                                   fingerprint(*one), line->until, line->reason);
+    }
     line->example_seed = seed;
   }
   accept_known(known, report);

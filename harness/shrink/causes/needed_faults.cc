@@ -8,6 +8,7 @@
 #include "checker/model/call_errors.h"
 #include "checker/model/table_offer.h"
 #include "harness/faults/file_sites.h"
+#include "harness/shrink/causes/loss_extent.h"
 #include "harness/shrink/replay/classes.h"
 #include "harness/store/backend_powers.h"
 #include "harness/store/owns_cluster.h"
@@ -90,6 +91,9 @@ bool name_needed_faults(const RunnerSource& runners, const ShrinkOptions& option
       if (!other->needed_faults && classes_of(shrunk->report).contains(kind_fingerprint(*other)) &&
           (is_smallest || is_familiar_in(*other, history))) {
         other->needed_faults = faults_left_in(history);
+        if (const Violation* const same =
+                broken_as(kind_fingerprint(*other), shrunk->report, nullptr))
+          other->extent = extent_of_loss(runners, shrunk->plan, history, *same);
       }
     }
   }
