@@ -101,6 +101,9 @@ causalcheck_add_library(
     campaign/replay/afresh.cc campaign/replay/afresh.h
     campaign/replay/debugging.h
     campaign/replay/from_files.h
+    campaign/adapter_exits.h
+    campaign/shrunk_files.cc campaign/shrunk_files.h
+    campaign/weaker_contract.cc campaign/weaker_contract.h
     campaign/replay/look_again.cc campaign/replay/look_again.h
     campaign/replay/saved_options.cc campaign/replay/saved_options.h
     campaign/replay/recorded.cc campaign/replay/recorded.h
@@ -258,6 +261,7 @@ causalcheck_add_library(
     run/replayer.cc run/replayer.h
     run/retries.h
     run/run.cc run/run.h
+    run/run_limits.h
     run/run_again.cc run/run_again.h
     run/run_calls.cc
     run/run_parts.h
@@ -312,16 +316,17 @@ causalcheck_add_library(
     run/schedule/picking/rare_paths.cc run/schedule/picking/rare_paths.h
 
     shrink/budget.cc shrink/budget.h
+    shrink/default_time.h
     shrink/shrink.cc shrink/shrink.h
     shrink/shrink_shape.cc
     shrink/shrinker.cc shrink/shrinker.h
     shrink/causes/known_causes.cc shrink/causes/known_causes.h
     shrink/causes/cause_pass.cc shrink/causes/cause_pass.h
     shrink/causes/repeated_failures.cc shrink/causes/repeated_failures.h
+    shrink/causes/loss_extent.cc shrink/causes/loss_extent.h
     shrink/causes/needed_faults.cc shrink/causes/needed_faults.h
     shrink/replay/classes.h
     shrink/replay/delays.cc shrink/replay/delays.h
-    shrink/replay/script.cc shrink/replay/script.h
     shrink/scripts/contract_bounds.cc shrink/scripts/contract_bounds.h
     shrink/scripts/delayed_scripts.cc shrink/scripts/delayed_scripts.h
     shrink/scripts/drop_elements.h
@@ -348,6 +353,7 @@ causalcheck_add_library(
     store/call.h
     store/call_breakpoint.h
     store/call_variant.h
+    store/contract_in_effect.h
     store/conditional_writes.h
     store/file_system.h
     store/guarantee_ids.cc store/guarantee_ids.h
@@ -432,7 +438,8 @@ causalcheck_add_library(
     support/text/hex_hash.cc support/text/hex_hash.h
     support/text/nearest_word.cc support/text/nearest_word.h
     support/text/path_escape.cc support/text/path_escape.h
-    support/text/refusal.cc support/text/refusal.h
+    support/text/expected.cc support/text/expected.h
+    support/text/refusal.h
     support/text/shell_word.cc support/text/shell_word.h
     support/text/slips.cc support/text/slips.h
     support/text/words.cc support/text/words.h
@@ -462,6 +469,7 @@ causalcheck_add_library(
     workload/plan/method_knobs.h
     workload/plan/plan.cc workload/plan/plan.h
     workload/plan/plan_file.cc workload/plan/plan_file.h
+    workload/plan/plan_upgrade.cc workload/plan/plan_upgrade.h
     workload/plan/planned_call.h
     workload/plan/program.cc workload/plan/program.h
     workload/plan/script_file.cc workload/plan/script_file.h

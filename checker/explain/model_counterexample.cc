@@ -71,22 +71,6 @@ std::string sentence_of_failure(const model::Failure& failure, const History& hi
   return returned + ", but " + why.detail;
 }
 
-bool has_unusual_text(const Datum& datum) {
-  const auto is_plain = [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); };
-  return datum.is_text() && !std::ranges::all_of(datum.text(), is_plain);
-}
-
-/// Whether `call` names such a key, or lists one.
-bool shows_unusual_key(const ApiCall& call) {
-  if (row_of(call.invocation.verb).reach != ApiReach::kStore) {
-    return row_of(call.invocation.verb).reach == ApiReach::kKey &&
-           has_unusual_text(call.invocation.arguments.at(0));
-  }
-  return std::ranges::any_of(call.reply.result.items(), [](const Datum& row) {
-    return has_unusual_text(row.is_list() ? row.at(0) : row);
-  });
-}
-
 /// Whether the rejected result is the value of the putExpiring that it contradicts.
 bool shows_expiring_put(const model::Failure& failure, const History& history) {
   if (!failure.mismatch.cause) return false;
@@ -95,21 +79,7 @@ bool shows_expiring_put(const model::Failure& failure, const History& history) {
          history.api_calls[failure.call].reply.result == cause.arguments.at(1);
 }
 
-/// Whether a batch or transaction has no response, or has overlapped another call.
-bool may_have_split_batch(const History& history) {
-  const std::vector<bool> overlapped = model::overlapped_calls(history);
-  for (std::size_t i = 0; i < overlapped.size(); ++i) {
-    const ApiCall& call = history.api_calls[i];
-    const ApiVerb verb = call.invocation.verb;
-    if ((verb == ApiVerb::kBatch || verb == ApiVerb::kTransact) &&
-        (overlapped[i] || call.reply.is_unknown())) {
-      return true;
-    }
-  }
-  return false;
-}
-
-/// The declaration that makes the failure legal, where a store may have meant it.
+/// What no check of this history can confirm, but may explain its failure.
 std::vector<std::string> advice_on(const model::Failure& failure, const History& history) {
   const ApiCall& call = history.api_calls[failure.call];
   const ContractTerms contract = offer_in(history).contract;
@@ -125,20 +95,6 @@ std::vector<std::string> advice_on(const model::Failure& failure, const History&
     advice.emplace_back(
         "if notifications may take longer than that, declare lag_ms in the contract");
   }
-  const bool needs_atomicity =
-      !failure.race.empty() || (call.reply.is_ok() && may_have_split_batch(history));
-  if (needs_atomicity && contract.atomic.is_null() &&
-      (row.name != "transact" || !claims_isolation(history.declared))) {
-    advice.emplace_back("if these calls are not meant to be atomic, declare atomic: false");
-  }
-  const bool is_gone =
-      call.invocation.verb == ApiVerb::kGet && call.reply.is_ok() && call.reply.result.is_null();
-  if (is_gone && failure.race.empty() && history.faults.empty() && !call.node &&
-      !call.invocation.on.is_number() && failure.mismatch.cause &&
-      history.api_calls[*failure.mismatch.cause].invocation.verb == ApiVerb::kPut &&
-      !contract.is_persistent && !contract.capacity) {
-    advice.emplace_back("if this store is a cache, declare its capacity, or evicts: true");
-  }
   if (!call.reply.is_ok()) {
     if (call.reply.facts) advice = frame_lines(call.reply.facts->stack);
     if (!is_defect(call.reply))
@@ -150,8 +106,6 @@ std::vector<std::string> advice_on(const model::Failure& failure, const History&
   } else if (shows_expiring_put(failure, history)) {
     advice.emplace_back(
         "expiry may be a second late; if the store sweeps less often, shorten that for the test");
-  } else if (history.faults.empty() && contract.has_default_keys() && shows_unusual_key(call)) {
-    advice.emplace_back("if the store does not support such keys, declare keys: [\"plain\"]");
   }
   return advice;
 }
@@ -163,15 +117,8 @@ std::string advice_on_level(Guarantee broken) {
     case Guarantee::kConvergence:
     case Guarantee::kNoLostWrites:
       return "if replicas may take longer to converge, declare lag_ms";
-    case Guarantee::kIdentity:
-    case Guarantee::kIntegrity:
-    case Guarantee::kDelivery:
-      return "docs/reference/guarantees.md defines " + std::string(to_string(broken));
-    case Guarantee::kNoLostUpdates:
-      return "if replicas may lose each other's updates, declare atomic: false";
     default:
-      return "if the store promises less, declare its consistency and scope "
-             "(docs/reference/guarantees.md#replicated-stores)";
+      return "docs/reference/guarantees.md defines " + std::string(to_string(broken));
   }
 }
 

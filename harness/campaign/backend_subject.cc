@@ -14,6 +14,7 @@
 #include "harness/campaign/replay/look_again.h"
 #include "harness/campaign/run_facts.h"
 #include "harness/campaign/threads/thread_shares.h"
+#include "harness/campaign/weaker_contract.h"
 #include "harness/report/summary/step_text.h"
 #include "harness/report/summary/workload_notes.h"
 #include "harness/store/server_logs.h"
@@ -139,6 +140,8 @@ Attempt<SavedRun> BackendWorker::save(const Report& report, FoundViolation& foun
   }
   found.plan = runner().explicit_plan(plan_);
   found.notes = workload_notes(found.plan, runner().history(), report);
+  found.notes.append_range(
+      notes_on_weaker_contract({found.plan, runner().history(), report}, options_, *backend_));
   const auto steps = may_leak() ? confirm(found) : std::vector<SimulatedStep>();
   add_step_notes(steps, found.notes);
   const HistoryFile file = runner().history_file(plan_);

@@ -23,16 +23,16 @@
 #include "harness/campaign/replay/from_files.h"
 #include "harness/campaign/replay/store_output.h"
 #include "harness/campaign/replay/watched_runner.h"
-#include "harness/campaign/run_facts.h"
+#include "harness/campaign/shrunk_files.h"
+#include "harness/campaign/weaker_contract.h"
 #include "harness/formats/history/history_file.h"
 #include "harness/report/calls/power_loss_table.h"
-#include "harness/report/html_report.h"
 #include "harness/report/regression/regression.h"
 #include "harness/report/summary/step_text.h"
 #include "harness/report/summary/summary_text.h"
 #include "harness/report/summary/workload_notes.h"
-#include "harness/report/timeline_svg.h"
 #include "harness/run/inconclusive.h"
+#include "harness/shrink/causes/loss_extent.h"
 #include "harness/shrink/causes/needed_faults.h"
 #include "harness/shrink/replay/classes.h"
 #include "harness/shrink/replay/delays.h"
@@ -55,35 +55,6 @@ constexpr const char* kFolder = "shrunk";
 // State that earlier runs left behind can hardly keep a script of this size from being smaller.
 constexpr std::size_t kTinyScript = 4;
 constexpr std::chrono::seconds kShowAgainTime{10};
-
-// A failure that comes from a checkpoint has only its history.
-Report recorded_report(const CampaignOptions& options, const FoundViolation& found,
-                       const History& history) {
-  return found.report ? *found.report : check(history, options.grounding);
-}
-
-// The recorded run's page once more, with what it was shrunk to: opening with that, if it fails
-// reliably. `kept` is that run, if it is still in memory. Errors: as reading and writing files have
-// them.
-Attempt<void> show_both(const CampaignOptions& options, const FoundViolation& found,
-                        std::optional<HistoryFile> kept, const ShrinkResult& shrunk,
-                        std::string_view commands) {
-  const Attempt<HistoryFile> recorded =
-      kept ? *std::move(kept) : read_history(found.folder + "/history.jsonl");
-  if (!recorded) return recorded.error();
-  const Report report = recorded_report(options, found, recorded->history);
-  HtmlReport page{artifact_name(options.plan.backend, found.seed),
-                  lines_of(commands),
-                  options.grounding,
-                  {{shrunk_run_name(found.shrunk_replays), &shrunk.history, &shrunk.report,
-                    power_losses_in(found.folder + '/' + kFolder), &shrunk.plan},
-                   {kRecordedRunName, &*recorded, &report, power_losses_in(found.folder)}},
-                  to_string(run_facts(options.plan.backend, found.command))};
-  if (const auto timeline = read_file(found.folder + kTimelineFile))
-    page.fault_timeline = *timeline;
-  if (!found.shrunk_comes_first()) std::swap(page.runs.front(), page.runs.back());
-  return write_file_atomically(found.folder + "/report.html", html_report(page));
-}
 
 /// Whether a call did not return: of an adapter, which is an error, or of a store in a folder.
 bool is_any_hang(const FoundViolation& found) {
@@ -158,14 +129,16 @@ class ShrinkSearch {
     if (shrunk && store != nullptr && !folder_.empty() && (is_shown || show_again(*shrunk))) {
       saved = store->save_folders(folder_);
     }
-    if (shrunk && failed_ && can_name_faults(failed_->history, *backend_)) {
-      // With known failures the campaign has named them, and its line has to match.
-      const Violation* const own = broken_as(wanted_, failed_->report, nullptr);
-      needed_faults_ = own != nullptr && own->needed_faults
-                           ? own->needed_faults
-                           : faults_left_in(shrunk->history.history);
+    if (shrunk && failed_ && can_name_faults(failed_->history, *backend_)) name_faults(*shrunk);
+    if (shrunk) {
+      add_output(*shrunk);
+      const History& history = shrunk->history.history;
+      // Its last fault has been tried without, also if the time was short.
+      const bool needs_faults = shrunk->fixed_point || size_of(shrunk->plan.script).faults == 1;
+      advice_ = notes_on_weaker_contract(
+          {shrunk->plan, history, shrunk->report, needs_faults, shrunk->fixed_point}, options_,
+          *backend_);
     }
-    if (shrunk) add_output(*shrunk);
     if (shrunk && !options_.tries_again) trace(*shrunk);
     runner_.reset();
     if (!saved) return saved.error();
@@ -197,6 +170,7 @@ class ShrinkSearch {
 
   /// Of the shrunk run, if it is simulated and is not replayed from its files.
   [[nodiscard]] const std::vector<SimulatedStep>& steps() const { return steps_; }
+  [[nodiscard]] const std::vector<std::string>& advice() const { return advice_; }
   [[nodiscard]] const ServedStore& served() const { return served_; }
 
   /// The fingerprint of what `shrunk` shows.
@@ -211,8 +185,9 @@ class ShrinkSearch {
       wrong->cause = new_cause_ ? new_cause_->text : found_.cause;
     for (Judgement& judgement : report.guarantees) {
       std::optional<Violation>& one = judgement.violation;
-      if (one && !names_one_bug(one->cause) && !one->needed_faults)
-        one->needed_faults = needed_faults_;
+      if (!one || names_one_bug(one->cause) || one->needed_faults) continue;
+      one->needed_faults = needed_faults_;
+      if (one->guarantee == Guarantee::kModel) one->extent = extent_;
     }
   }
 
@@ -250,6 +225,21 @@ class ShrinkSearch {
     }
     runner_.emplace(*std::move(made), options_, "shrink", shares_process);
     return {};
+  }
+
+  void name_faults(const ShrinkResult& shrunk) {
+    // With known failures the campaign has named them, and its line has to match.
+    if (const Violation* const own = broken_as(wanted_, failed_->report, nullptr);
+        own != nullptr && own->needed_faults) {
+      needed_faults_ = own->needed_faults;
+      extent_ = own->extent;
+      return;
+    }
+    needed_faults_ = faults_left_in(shrunk.history.history);
+    if (const std::optional<Violation>& wrong = shrunk.report[Guarantee::kModel].violation) {
+      extent_ = extent_of_loss([this] { return usable_runner(); }, shrunk.plan,
+                               shrunk.history.history, *wrong);
+    }
   }
 
   void add_output(ShrinkResult& shrunk) {
@@ -372,6 +362,8 @@ class ShrinkSearch {
   std::optional<Cause> new_cause_{};
   ShrinkLimit reached_ = ShrinkLimit::kNone;
   std::optional<std::vector<std::string>> needed_faults_{};
+  std::string extent_{};
+  std::vector<std::string> advice_{};
   bool may_have_past_ = false;
   std::vector<SimulatedStep> steps_{};
   ServedStore served_{};
@@ -416,17 +408,9 @@ void note_shrunk(FoundViolation& found, const ShrinkSearch& search, const Shrink
         found.notes.push_back("held back: " + visible(delay));
       }
     }
+    found.notes.append_range(search.advice());
     if (on_threads) found.plan_run = shrunk.history;
   }
-}
-
-/// Writes the files that tell of the shrunk run in `found.shrunk_folder`, which has its artifact.
-Attempt<void> describe_shrunk(const CampaignOptions& options, const FoundViolation& found) {
-  const auto told =
-      write_run_facts(found.shrunk_folder, run_facts(options.plan.backend, found.command));
-  if (!told) return told;
-  if (found.shrunk_replays.doubt().empty()) return {};
-  return write_replays(found.shrunk_folder, found.shrunk_replays);
 }
 
 /// A shrunk run as it was saved, and how it fared when it was read from its files.

@@ -24,6 +24,8 @@
 #include "harness/campaign/replay/watched_runner.h"
 #include "harness/campaign/subject.h"
 #include "harness/campaign/test_places.h"
+#include "harness/campaign/weaker_contract.h"
+#include "harness/report/summary/workload_notes.h"
 #include "harness/store/call_breakpoint.h"
 #include "harness/store/simulated.h"
 #include "harness/store/takes_turns.h"
@@ -99,6 +101,9 @@ TestReplay failed_replay(WatchedRunner& watched, Backend& backend, const Campaig
   replay.outcome.message = replayed_failure_text(replay.failed, history);
   if (replay.outcome.message.empty())
     replay.outcome.message = run.errors.front().method + " failed\n";
+  const bool needs_fault = size_of(plan.script).faults == 1;  // shrinking has tried it without
+  replay.outcome.message += note_lines(
+      notes_on_weaker_contract({plan, history, replay.failed, needs_fault}, campaign, backend));
   return replay;
 }
 
@@ -178,6 +183,7 @@ void apply_known_causes(CampaignOptions options, const CorpusEntry& entry, Repor
       if (!same || kind_fingerprint(*same) != kind_fingerprint(*one)) continue;
       same->cause = one->cause;
       same->needed_faults = one->needed_faults;
+      same->extent = one->extent;
     }
     outcome.message = failure_text(shown, history);
     outcome.message += fmt::format("To accept it, add to {}:\n{}", options.known_file,
@@ -248,8 +254,7 @@ TestOutcome replay_for_test(const NamedTest& test, const CampaignOptions& campai
   Attempt<Recorded> recorded = recorded_at(path);
   if (!recorded) return {.message = no_verdict + recorded.error().text + '\n'};
   // The folder of a renamed test may be renamed, too.
-  if (!recorded->entry && recorded->plan.backend != campaign.plan.backend &&
-      recorded->plan.backend != "test:" + test.former_name) {
+  if (!recorded->entry && recorded->plan.backend != campaign.plan.backend) {
     return {.message = fmt::format("{} holds a run of {}, not of {}; run only that test\n", path,
                                    recorded->plan.backend, campaign.plan.backend)};
   }
@@ -341,6 +346,7 @@ TestOutcome replay_for_test(const NamedTest& test, const CampaignOptions& campai
     outcome.message = fmt::format("{}it did not fail here, but {}\n", no_verdict, difference);
   } else {
     outcome.message = passes_now_text(path, outcome.runs, varied.passed, then);
+    if (!recorded->upgrade.empty()) outcome.message += "  " + recorded->upgrade + '\n';
   }
   return outcome;
 }

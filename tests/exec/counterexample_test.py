@@ -214,7 +214,7 @@ class Counterexamples(ProgramTest):
         for bug in ("has", "getMany", "scan", "iterate", "snapshot", "reopen", "namespace", "option", "race"):
             with self.subTest(bug):
                 self.write("bug", bug)
-                seed = 11 if bug == "scan" else 1  # the failure of seed 1 keeps an increment, and so needs the model
+                seed = {"scan": 11, "getMany": 48}.get(bug, 1)  # their failures of seed 1 keep an increment, and so need the model
                 self.expect_regression_test(self.result(f"fuzz 'exec:node map.js' --seed {seed} --runs 3000", 1)["violations"][0],
                                             is_direct=bug not in ("iterate", "race"))
 

@@ -81,7 +81,7 @@ class Transactions(JournalTest):
         put, get = {"invoke": "put", "args": ["a", "v"]}, {"invoke": "get", "args": ["a"]}
         script = [{"invoke": "begin", "handle": 1, "faults": [{"inject": "power-loss"}]}, put,
                   {"invoke": "begin", "handle": 2}, {**get, "on": 2, "faults": [{"inject": "crash"}]}, put, get]
-        plan = {"format": "causalcheck-plan", "version": 1, "backend": "exec:python3 -S journal.py", "store": "disposable"}
+        plan = {"format": "causalcheck-plan", "version": 2, "backend": "exec:python3 -S journal.py", "store": "disposable"}
         self.write("plan.json", json.dumps({**plan, "script": script}))
         self.sh("causalcheck replay plan.json --times 1")
 

@@ -123,7 +123,7 @@ class Lives(LifeTest):
         for count, code in (1100, 1), (1300, 0):
             steps = [{"op": "put", "key": f"k{i}", "value": "v"} for i in range(count)]
             script = [{"invoke": "batch", "args": [steps]}, {"invoke": "put", "args": ["a", "v"]}, {"invoke": "get", "args": ["a"]}]
-            plan = {"format": "causalcheck-plan", "version": 1, "backend": "exec:python3 -S tree.py limit", "store": "disposable"}
+            plan = {"format": "causalcheck-plan", "version": 2, "backend": "exec:python3 -S tree.py limit", "store": "disposable"}
             self.write("plan.json", json.dumps({**plan, "script": script}))
             self.sh("causalcheck replay plan.json --times 1", code)
 
@@ -204,7 +204,7 @@ serve(make, folder=True)
                               "serve(lambda env: {'put': lambda key, _: key == 'a' and time.sleep(60), 'get': {}.get}, folder=True)")
         for keys, code in (600, 2), (6, 1):
             script = [{"invoke": "put", "args": [key, "v1"]} for key in [*map(str, range(keys)), "a"]]
-            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": "exec:python3 slow.py", "script": script}))
+            self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "backend": "exec:python3 slow.py", "script": script}))
             self.assertIn("hung and was killed", self.sh("causalcheck replay plan.json --call-timeout 1s --times 1", code))
 
     def test_writes_and_maintenance_meet_a_damaged_file(self):

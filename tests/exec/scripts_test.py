@@ -69,7 +69,7 @@ class Scripts(ProgramTest):
         return [line for line in map(json.loads, self.read(history).splitlines()) if line.get("note") == "call"]
 
     def write_plan(self, bug: str, script: list[Any]) -> None:
-        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "script": script,
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "script": script,
                                             "backend": f"exec:python3 store.py {bug}"}))
 
     def test_the_controls_hold_and_each_run_has_a_new_store(self) -> None:

@@ -80,7 +80,7 @@ class Unhappy(ProgramTest):
     def test_a_restart_without_an_answer_breaks_availability(self) -> None:
         fault = {"kind": "crash", "target": "leader", "after_events": 6, "length_ms": 50, "recovery_ms": 50}
         self.write("store.py", STORE)
-        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "events": 30, "faults": ["crash"],
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "events": 30, "faults": ["crash"],
                                             "backend": "exec:python3 -S store.py hangs-in-restart", "long_fault": fault}))
         said = self.sh("causalcheck replay plan.json --times 1 --call-timeout 1s", 1)
         self.assertRegex(said, "availability breaks.*did not open again after a crash")

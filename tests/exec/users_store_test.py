@@ -44,7 +44,7 @@ class UsersStore(ProgramTest):
     def test_a_saved_plan_gets_no_more(self) -> None:
         self.write("table.js", TABLE % (SOURCE, DELETE))
         script = [{"invoke": "put", "args": [f"k{i}", "x" * (9000 if i == 3 else 1)]} for i in range(300)]
-        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 1, "backend": "exec:node table.js",
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "backend": "exec:node table.js",
                                             "store": "disposable", "script": script}))
         self.sh("causalcheck replay plan.json --times 1", 2)
         self.assertEqual(self.most()["keys"], 128)

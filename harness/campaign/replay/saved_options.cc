@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "checker/model/table_offer.h"
@@ -14,6 +15,8 @@
 #include "harness/store/offers_api.h"
 #include "harness/store/parsed_offers.h"
 #include "harness/workload/plan/script_rules.h"
+#include "harness/workload/table/arguments.h"
+#include "harness/workload/table/pools.h"
 
 namespace causalcheck {
 namespace {
@@ -47,6 +50,30 @@ Refusal lost_choice(const std::string& what) {
       ", which the store no longer draws. Draw that again, or delete the saved failure");
 }
 
+/// Gives `plan` plain keys in place of those that `offer` has given up. Returns one of those.
+Datum replace_lost_keys(Plan& plan, const TableOffer& offer) {
+  std::set<Datum> lost;
+  for (const KeyFamily& family : key_families()) lost.insert_range(family.keys);
+  for (const KeyFamily& family : pools_for(offer).families) {
+    for (const Datum& key : family.keys) lost.erase(key);
+  }
+  std::erase_if(lost, [&offer](const Datum& key) {
+    return is_plain(key) || std::ranges::contains(offer.contract.dictionary["keys"].items(), key);
+  });
+  Datum example;
+  const auto replace = [&](const Datum& key) {
+    const auto found = lost.find(key);
+    if (found == lost.end()) return key;
+    example = key;
+    return Datum(fmt::format("u{}", std::distance(lost.begin(), found)));
+  };
+  for (ScriptEntry& entry : plan.script) {
+    if (entry.is(Verb::kInvoke) && row_of(entry.invocation.verb).names_keys())
+      entry.invocation = with_keys(entry.invocation, replace);
+  }
+  return example;
+}
+
 }  // namespace
 
 Attempt<std::string> fit_saved_options(Recorded& recorded, Backend& backend) {
@@ -78,6 +105,13 @@ Attempt<std::string> fit_saved_options(Recorded& recorded, Backend& backend) {
     lost += (lost.empty() ? "it failed with " : " and ") + what;
   }
   chosen = std::move(fitted);
+  // Under other options the contract may have other keys, and a script by hand has no choices.
+  if (const TableOffer offer = offer_of(api);
+      chosen.empty() && recorded.plan.choices && !offer.contract.key_families.is_null()) {
+    if (const Datum key = replace_lost_keys(recorded.plan, offer); !key.is_null())
+      return "it failed with the key " + brief_text(key) +
+             ", whose family the contract no longer lists";
+  }
   return lost.empty() ? lost : lost + ", which the store no longer draws";
 }
 

@@ -10,7 +10,8 @@ namespace causalcheck {
 
 /// A plan names the choice of each option by its index, and the user may have edited the choices
 /// since. This points the indices of `recorded` at the values that the saved run had, also in an
-/// option that was renamed. Returns which first choices are gone, as a clause, or nothing.
+/// option that was renamed. Keys that the contract no longer has become plain ones. Returns
+/// which first choices or keys are gone, as a clause, or nothing.
 /// Errors: the store no longer offers a choice that the plan names.
 [[nodiscard]] Attempt<std::string> fit_saved_options(Recorded& recorded, Backend& backend);
 

@@ -113,6 +113,35 @@ std::string spell_option(std::string_view language, std::string_view flag,
   return is_in_limits ? ".limits = {" + code + '}' : code;
 }
 
+std::string spell_contract_field(std::string_view language, std::string_view field,
+                                 const Datum& value) {
+  const auto known = std::ranges::find(kOptionSyntaxes, language, &OptionSyntax::language);
+  const OptionSyntax& syntax = known == kOptionSyntaxes.end() ? kOptionSyntaxes.front() : *known;
+  std::vector<std::string> words;
+  for (const Datum& word : value.items()) words.push_back(word.text());
+  std::string code = value.is_list()   ? spell_option_value(syntax, OptionType::kTexts, words)
+                     : value.is_text() ? fmt::format(fmt::runtime(syntax.text), value.text())
+                                       : value.json();
+  const std::string name = in_name_case(NameCase::kPascal, field);
+  const bool is_all_atomic = field == "atomic" && value.is_boolean();
+  if (language == "python") {
+    return fmt::format(R"("{}": {})", field,
+                       value.is_boolean() ? in_name_case(NameCase::kPascal, code) : code);
+  }
+  if (language == "go") {
+    if (value.is_boolean()) code = is_all_atomic ? "[]string{}" : "causalcheck.Bool(" + code + ')';
+    return name + ": " + code;
+  }
+  if (language == "rust") {
+    if (value.is_text())
+      code = (field == "queue" ? "QueueOrder" : name) +
+             "::" + in_name_case(NameCase::kPascal, value.text());
+    return fmt::format(".{}({})", is_all_atomic ? "all_atomic" : field, code);
+  }
+  return language == "cpp" ? fmt::format(R"(.contract("{}", {}))", field, code)
+                           : fmt::format("{}: {}", field, code);
+}
+
 std::string with_test_options(std::string_view language, std::string advice) {
   for (std::size_t at = advice.find("--"); at != std::string::npos;
        at = advice.find("--", at + 1)) {
