@@ -188,6 +188,35 @@ void try_all_ways(const Invocation& opener, const ApiMenu& menu, TrialScript& sc
     check_tour(run_tour(menu, script, TrialScript::Length::kWhole, write, way), script, trials);
 }
 
+/// A store often encodes its log otherwise than its memory or its tables, so each reopening follows
+/// only a few writes.
+void try_reopening(const ApiMenu& menu, const Variety& variety, TrialScript& script,
+                   Trials& trials) {
+  constexpr std::size_t kWritesOfAnOpening = 4;
+  if (!menu_has(menu, ApiVerb::kReopen) || !menu_has(menu, ApiVerb::kPut) ||
+      !menu_has(menu, ApiVerb::kGet))
+    return;
+  script.begin();
+  const std::vector<KeyFamily>& families = menu.pools.families;
+  std::vector<Datum> written;
+  const auto read_back = [&] {
+    if (!written.empty()) script.add(ApiVerb::kReopen, {});
+    for (const Datum& key : std::exchange(written, {})) script.add(ApiVerb::kGet, {key});
+  };
+  for (const Datum& value : menu.pools.unusual_values) {
+    if (!variety.values || value.is_null()) continue;
+    script.add(ApiVerb::kPut, {written.emplace_back(families.front().keys[written.size()]), value});
+    if (written.size() == kWritesOfAnOpening) read_back();
+  }
+  read_back();
+  for (std::size_t i = 1; variety.keys && menu.contract.is_owned && i < families.size(); ++i) {
+    for (const Datum& key : families[i].keys)
+      script.add(ApiVerb::kPut, {written.emplace_back(key), script.next_value()});
+    read_back();
+  }
+  check_tour(script.run(TrialScript::Length::kShort), script, trials);
+}
+
 }  // namespace
 
 void survey_handles(ApiMenu& menu, const Plan& empty, Trials& trials) {
@@ -238,6 +267,7 @@ void try_all_reads(const ApiMenu& menu, const Variety& variety, const Plan& empt
     add_families(tour, false);
   });
   try_reads([&](TourDraws& tour) { add_families(tour, true); });
+  if (!trials.is_late() && trials.findings.empty()) try_reopening(menu, variety, script, trials);
 }
 
 }  // namespace causalcheck
