@@ -114,6 +114,13 @@ class Campaign(Pasting):
             self.sh(f"causalcheck replay {found['artifact']} --out {out} {flags}", code)
             self.paste_page(f"{out}/*/report.html")
 
+    def test_a_saved_replay_keeps_the_values_of_our_own_variables_only(self) -> None:
+        (found,) = self.result(f"fuzz planted:stale-follower --seed 7 --events 20 {FIND_ONLY}", 1)["violations"]
+        self.sh(f"causalcheck replay {found['artifact']} --out again --env CAUSALCHECK_S3_TIME=real --env TOKEN=hunter22", 1)
+        page = self.read(self.pages("again/*/report.html")[0])
+        self.assertIn("--env CAUSALCHECK_S3_TIME=real --env TOKEN", page)
+        self.assertNotIn("hunter22", page)
+
 
 class Table(Pasting):
     def setUp(self) -> None:
@@ -131,6 +138,16 @@ class Table(Pasting):
                 self.assertIn(cause["sentence"], said)
         for cause in self.result(f"{fuzz} {FIND_ONLY} --out ''", 1)["violations"]:
             self.assertEqual(cause["again"], [])
+
+    def test_a_failure_beside_a_known_one(self) -> None:
+        fuzz = f"fuzz 'exec:node store.js has size' --disposable --seed 1 --jobs 1 --runs 60 --known known.txt {FIND_ONLY}"
+        self.write("known.txt", "")
+        (first,) = self.result(fuzz, 1)["violations"]
+        self.write("known.txt", f"{first['fingerprint']} 2999-01-01 the first\n")
+        (second,) = self.result(fuzz, 1)["violations"]
+        self.assertNotEqual(second["fingerprint"], first["fingerprint"])
+        for said in (*self.paste_page(f"{second['artifact']}/report.html"), *(self.sh(one, 1) for one in lines_in(self.sh(f"causalcheck {fuzz}", 1)))):
+            self.assertIn(second["sentence"], said)
 
     def test_a_plan_of_the_corpus(self) -> None:
         fuzz = f"causalcheck fuzz 'exec:node store.js clear' --disposable --seed 1 --jobs 1 --runs 200 --corpus corpus {FIND_ONLY}"

@@ -3,9 +3,20 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 
+#include "harness/support/given_variables.h"
 #include "harness/support/text/shell_word.h"
 
 namespace causalcheck::cli {
+namespace {
+
+std::string without_users_value(const std::string& assignment) {
+  const std::size_t equals = assignment.find('=');
+  if (equals == std::string::npos) return assignment;
+  const std::string name = assignment.substr(0, equals);
+  return variable_flag(name, recorded_value(name, assignment.substr(equals + 1)));
+}
+
+}  // namespace
 
 std::string given_flags(const CLI::App& command, const std::vector<std::string>& left_out) {
   std::string flags;
@@ -15,7 +26,7 @@ std::string given_flags(const CLI::App& command, const std::vector<std::string>&
     for (const std::string& value : option->results()) {
       flags += ' ' + name;
       if (option->get_items_expected_max() == 0) continue;
-      flags += ' ' + shell_word(name == "--env" ? value.substr(0, value.find('=')) : value);
+      flags += ' ' + shell_word(name == "--env" ? without_users_value(value) : value);
     }
   }
   return flags;
