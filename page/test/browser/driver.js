@@ -1,7 +1,7 @@
 // A headless Chromium, driven over the WebDriver protocol of its own chromedriver: plain HTTP, no
 // packages.
 import { spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -120,7 +120,8 @@ export class Browser {
     await this.run(`const menu = document.querySelector('select[aria-label=Save]');
       menu.value = arguments[0];
       menu.dispatchEvent(new Event('change'))`, kind);
-    await eventually(() => existsSync(join(folder, name)), `${name} is saved`);
+    // Chromium reserves the name with an empty file, and renames the download to it.
+    await eventually(() => statSync(join(folder, name), { throwIfNoEntry: false })?.size > 0, `${name} is saved`);
     return join(folder, name);
   }
 
