@@ -118,7 +118,7 @@ class Advice(Tables):
             "cpp": ('.contract("queue", "any")', '.contract("duplicates", true)', '.contract("watch", {"ordered", "complete"})'),
         }
         for language, expected in lines.items():
-            for (table, bug), line in zip(((QUEUE, "reorders"), (QUEUE, "doubles"), (MAP, "repeats")), expected):
+            for (table, bug), line in zip(((QUEUE, "reorders"), (QUEUE, "doubles"), (MAP, "repeats")), expected, strict=True):
                 self.use(table)
                 test = (f"causalcheck test --name {bug} --again run --language {language} --seed 1 --runs 60 {FIND_ONLY} "
                         "-- sh -c 'unset CAUSALCHECK_SERVE; exec node table.js watch <&3 >&4'")

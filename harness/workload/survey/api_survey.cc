@@ -118,8 +118,7 @@ ApiPlanner::Surveyed& ApiPlanner::surveyed(const Plan& like, const Options& opti
       store.capacity.emplace(store.menu, variety_, trial_plan(like, options), trials_);
     }
     if (!offer_.probe_failure.empty() && options.empty()) {
-      trials_.findings.push_back(
-          {"the first calls of the store failed: " + offer_.probe_failure});
+      trials_.findings.push_back({"the first calls of the store failed: " + offer_.probe_failure});
     }
     news_.push_back(&store.menu);
   }
