@@ -39,8 +39,7 @@ constexpr FaultSet kOfStorageCalls{
 FaultSet faults_by_default(const FaultPowers& powers) {
   const TableOffer offer = offer_of(powers.api);
   if (offer.network) return default_network_faults(offer);
-  if (offer.json["s3"].is_true())
-    return {FaultKind::kDropAnswer, FaultKind::kThrottle, FaultKind::kRestartClient};
+  if (offer.json["s3"].is_true()) return {FaultKind::kDropAnswer, FaultKind::kRestartClient};
   return offer.is_in_folder && powers.folder != nullptr ? kFaultsSurvivedByDefault : FaultSet();
 }
 
