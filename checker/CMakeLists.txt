@@ -126,7 +126,10 @@ causalcheck_add_library(
     model/table_offer.cc model/table_offer.h
     model/final_reads.cc model/lost_updates.cc model/session_order.cc model/replicas.cc model/replicas.h
     model/replaced_versions.cc model/replaced_versions.h model/version_index.cc model/version_index.h
-    model/weak_operations.cc
+    model/check_own.cc model/weak_operations.cc
+    model/own_calls.cc model/own_calls.h model/own_results.cc model/own_results.h
+    model/check_log.cc model/log_order.cc model/log_order.h model/log_topics.cc model/log_topics.h
+    model/as_operations.cc model/as_operations.h
     model/contract.cc model/contract.h
     model/linearize.h
     model/busy_register.cc model/busy_register.h

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "checker/datum.h"
+#include "checker/declaration.h"
 
 namespace causalcheck::model {
 
@@ -40,6 +41,7 @@ struct Failure {
   /// Of a stale read: calls from the write that it misses to `call`. Each happened before the next.
   std::vector<std::size_t> chain{};
   std::vector<std::size_t> related{};  // further calls that the proof needs
+  Guarantee guarantee = Guarantee::kModel;
 
   [[nodiscard]] bool involves(std::size_t other) const {
     return other == call || other == mismatch.cause || std::ranges::count(chain, other) > 0 ||

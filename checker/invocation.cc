@@ -53,6 +53,10 @@ const char* unmet_by(ApiArgument kind, const Datum& given) {
       return unless(is_range_object(given), "an object with gt, gte, lt, lte, reverse or limit");
     case ApiArgument::kKeys:
       return unless(each(is_api_key), "a list of keys");
+    case ApiArgument::kValues:
+      return unless(!given.items().empty(), "a list of values");
+    case ApiArgument::kOffset:
+      return unless(given.is_number() || handle_behind(given), "an offset");
     case ApiArgument::kPairs:
       return unless(each([](const Datum& pair) { return is_api_key(pair.at(0)); }),
                     "a list of [key, value] pairs");
@@ -72,12 +76,29 @@ std::string Invocation::method() const {
   return way.empty() ? name : name + '.' + way;
 }
 
-std::optional<Invocation> invocation_of(std::string_view method) {
+bool Invocation::uses_results() const {
+  return (verb == ApiVerb::kOperation || row_of(verb).is_on_log()) &&
+         std::ranges::any_of(arguments.items(),
+                             [](const Datum& one) { return handle_behind(one).has_value(); });
+}
+
+std::optional<Invocation> invocation_of(std::string_view method, bool is_of_handle) {
   const std::size_t dot = std::min(method.find('.'), method.size());
   const auto* const row = std::ranges::find(kApiVerbs, method.substr(0, dot), &ApiVerbRow::name);
   if (row == kApiVerbs.end()) return std::nullopt;
-  return Invocation{static_cast<ApiVerb>(row - kApiVerbs.begin()),
+  const auto verb = static_cast<ApiVerb>(row - kApiVerbs.begin());
+  return Invocation{verb == ApiVerb::kCommit && !is_of_handle ? ApiVerb::kCommitRecord : verb,
                     std::string(method.substr(std::min(dot + 1, method.size())))};
+}
+
+Datum result_of_handle(std::uint32_t handle) {
+  return Datum::of_object({{"$result", Datum::of_number(handle)}});
+}
+
+std::optional<std::uint32_t> handle_behind(const Datum& argument) {
+  const Datum& handle = argument["$result"];
+  if (!handle.is_number()) return std::nullopt;
+  return static_cast<std::uint32_t>(std::clamp<double>(handle.number(), 0, UINT32_MAX));
 }
 
 std::string problem_with(const Invocation& call) {

@@ -77,6 +77,17 @@ enum class ApiVerb : std::uint8_t {
   kSettle,     // faults end, and the reads after it are repeated until they agree
   kGetAt,      // a read of one node's own data, after kSettle
   kOperation,  // one of the user's own
+  kGenerate,   // an argument of one, from the user's generator; its way is "PLACE.OPERATION"
+  // An adapter lists these for a log.
+  kCommitRecord,  // "commit", like the end of a transaction
+  kCommitMany,
+  kRead,
+  kReadFrom,
+  kTrim,
+  kTruncate,
+  kCommitOffset,
+  kCommittedOffset,
+  kSubscribe,
   // The harness records these two itself, as the first and the last call of a run.
   kOpen,
   kModel,
@@ -89,6 +100,7 @@ enum class ApiReach : std::uint8_t {
   kKeys,   // those that it names, or a range that can be confined to the run's keys
   kStore,  // possibly any key, so it goes only to a store that the run has to itself
   kQueue,
+  kLog,  // the topic that its first argument names
 };
 
 /// The family of a verb.
@@ -111,6 +123,8 @@ enum class ApiGroup : std::uint8_t {
   kLifetime,  // close, reopen and wait
   kReplicas,  // the harness uses these to check replicas
   kOwn,
+  kGenerator,
+  kLog,
   kRecord,  // no call, but a line of the history
 };
 
@@ -129,6 +143,8 @@ enum class ApiArgument : char {
   kDirectedBounds = 'd',
   kLimitedBounds = 'r',  // with a direction and a limit
   kKeys = 'K',
+  kValues = 'V',
+  kOffset = 'o',
   kPairs = 'P',
   kWrites = 'B',  // puts and deletes
   kSteps = 'T',   // of a transaction
@@ -181,7 +197,7 @@ struct ApiVerbRow {
   /// Whether an argument may contain a whole value.
   [[nodiscard]] constexpr bool takes_values() const {
     return takes(ApiArgument::kValue) || takes(ApiArgument::kValueOrNull) ||
-           takes(ApiArgument::kPairs) || has_steps(argument());
+           takes(ApiArgument::kValues) || takes(ApiArgument::kPairs) || has_steps(argument());
   }
 
   [[nodiscard]] constexpr ApiResult result() const { return static_cast<ApiResult>(returns); }
@@ -204,14 +220,22 @@ struct ApiVerbRow {
     return names_keys() || lists() || group == ApiGroup::kRangeDelete;
   }
   [[nodiscard]] constexpr bool only_reads_map() const { return is_on_map() && !writes; }
+  [[nodiscard]] constexpr bool is_on_log() const { return reach == ApiReach::kLog; }
+  /// Whether it only reads a map or a log, in one call.
+  [[nodiscard]] constexpr bool only_reads() const {
+    return (is_on_map() || is_on_log()) && !writes && !opens_handle();
+  }
+  [[nodiscard]] constexpr bool is_of_queue_or_log() const {
+    return reach == ApiReach::kQueue || is_on_log();
+  }
   [[nodiscard]] constexpr bool is_record() const { return group == ApiGroup::kRecord; }
   [[nodiscard]] constexpr bool is_of_harness() const {
-    return group == ApiGroup::kReplicas || is_record();
+    return group == ApiGroup::kReplicas || group == ApiGroup::kGenerator || is_record();
   }
 };
 
 /// By ApiVerb.
-inline constexpr std::array<ApiVerbRow, 63> kApiVerbs{{
+inline constexpr std::array<ApiVerbRow, 73> kApiVerbs{{
     {"put", "kv", '-', ApiReach::kKey, true, 40, ApiGroup::kPlain, true},
     {"get", "k", 'v', ApiReach::kKey, false, 30, ApiGroup::kPlain, true},
     {"delete", "k", '-', ApiReach::kKey, true, 15, ApiGroup::kPlain, true},
@@ -273,6 +297,16 @@ inline constexpr std::array<ApiVerbRow, 63> kApiVerbs{{
     {"settle", "", '-', ApiReach::kNothing, false, 0, ApiGroup::kReplicas, false},
     {"getAt", "kc", 'v', ApiReach::kKey, false, 0, ApiGroup::kReplicas, false},
     {"operation", "", 'v', ApiReach::kKeys, true, 30, ApiGroup::kOwn, false},
+    {"generate", "nn", 'v', ApiReach::kNothing, false, 0, ApiGroup::kGenerator, false},
+    {"commit", "kv", 'v', ApiReach::kLog, true, 60, ApiGroup::kLog, true},
+    {"commitMany", "kV", 'v', ApiReach::kLog, true, 15, ApiGroup::kLog, true},
+    {"read", "k", 'l', ApiReach::kLog, false, 12, ApiGroup::kLog, true},
+    {"readFrom", "ko", 'l', ApiReach::kLog, false, 15, ApiGroup::kLog, true},
+    {"trim", "ko", '-', ApiReach::kLog, true, 5, ApiGroup::kLog, true},
+    {"truncate", "ko", '-', ApiReach::kLog, true, 6, ApiGroup::kLog, true},
+    {"commitOffset", "ko", '-', ApiReach::kLog, true, 10, ApiGroup::kLog, true},
+    {"committedOffset", "k", 'v', ApiReach::kLog, false, 8, ApiGroup::kLog, true},
+    {"subscribe", "k", 'h', ApiReach::kLog, false, 0, ApiGroup::kLog, true},
     {"open", "", '-', ApiReach::kNothing, false, 0, ApiGroup::kRecord, false},
     {"model", "", '-', ApiReach::kNothing, false, 0, ApiGroup::kRecord, false},
 }};
@@ -287,6 +321,12 @@ constexpr bool is_put_get_or_delete(ApiVerb verb) {
 }
 constexpr bool opens_watch(ApiVerb verb) {
   return verb == ApiVerb::kWatch || verb == ApiVerb::kWatchPrefix;
+}
+constexpr bool gets_notifications(ApiVerb verb) {
+  return opens_watch(verb) || verb == ApiVerb::kSubscribe;
+}
+constexpr bool commits_records(ApiVerb verb) {
+  return verb == ApiVerb::kCommitRecord || verb == ApiVerb::kCommitMany;
 }
 constexpr bool ends_transaction(ApiVerb verb) {
   return verb == ApiVerb::kCommit || verb == ApiVerb::kRollback;
@@ -311,7 +351,8 @@ struct Invocation {
   Datum arguments = Datum::of_list({});
   /// Null: the store. A text: that namespace. A number: what the call with that `handle` made.
   Datum on{};
-  std::uint32_t handle = 0;  // of the snapshot, cursor, transaction, watch or message it makes
+  /// Of the snapshot, cursor, transaction, watch or message it makes, or else of its result.
+  std::uint32_t handle = 0;
 
   /// "get", "get.peek", "operation.lock"
   [[nodiscard]] std::string method() const;
@@ -321,11 +362,24 @@ struct Invocation {
   [[nodiscard]] bool closes_while_busy() const {
     return verb == ApiVerb::kClose && way == kWhileBusy;
   }
+  /// Whether the adapter keeps something under `handle`.
+  [[nodiscard]] bool keeps_handle() const {
+    return handle != 0 && (row_of(verb).opens_handle() || verb == ApiVerb::kDequeue);
+  }
+  /// Whether an argument is the result of an earlier call.
+  [[nodiscard]] bool uses_results() const;
   bool operator==(const Invocation&) const = default;
 };
 
-/// The reverse of Invocation::method.
-[[nodiscard]] std::optional<Invocation> invocation_of(std::string_view method);
+/// The reverse of Invocation::method. "commit" ends a transaction if it `is_of_handle`.
+[[nodiscard]] std::optional<Invocation> invocation_of(std::string_view method,
+                                                      bool is_of_handle = false);
+
+/// The argument that stands for the result of the call with this `handle`. Scripts and histories
+/// have it, and the store gets the result.
+[[nodiscard]] Datum result_of_handle(std::uint32_t handle);
+/// The reverse. None for any other argument.
+[[nodiscard]] std::optional<std::uint32_t> handle_behind(const Datum& argument);
 
 /// What is wrong with the arguments of `call`, as "needs ..."; empty if they fit its verb.
 [[nodiscard]] std::string problem_with(const Invocation& call);

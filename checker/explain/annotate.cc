@@ -5,9 +5,11 @@
 #include <string_view>
 #include <vector>
 
+#include "checker/call_failure.h"
 #include "checker/checker.h"
 #include "checker/explain.h"
 #include "checker/judge/observed_order.h"
+#include "checker/model/as_operations.h"
 #include "checker/timeline.h"
 
 namespace causalcheck {
@@ -36,8 +38,11 @@ std::vector<Feed> feeds_of(const History& history) {
 /// Writes the lines of one event after another.
 class Annotator {
  public:
-  Annotator(const History& history, Annotation annotation, Grounding grounding)
+  /// Violations are those of `judged`.
+  Annotator(const History& history, const History& judged, Annotation annotation,
+            Grounding grounding)
       : history_(history),
+        judged_(judged),
         annotation_(annotation),
         line_(timeline_of(history)),
         observed_(history, line_, grounding),
@@ -109,12 +114,13 @@ class Annotator {
     if (!first_ || *first_ != *violation) {
       first_ = *violation;
       sentence_ = std::string(to_string(violation->guarantee)) + " breaks" +
-                  (violation->pending ? " (pending)" : "") + ": " + sentence(*violation, history_);
+                  (violation->pending ? " (pending)" : "") + ": " + sentence(*violation, judged_);
     }
     return sentence_;
   }
 
   const History& history_;
+  const History& judged_;
   Annotation annotation_;
   Timeline line_;
   ObservedOrder observed_;
@@ -139,11 +145,31 @@ std::string verdict_line(const Report& report, const History& history, bool told
   return text + '\n';
 }
 
+/// The clauses are those of the reads and writes in its calls, and the verdict that of its models.
+Report annotate_table(const History& history, Annotation annotation, Grounding grounding,
+                      const TakeLines& take) {
+  const model::TableOperations table = model::as_operations(history);
+  Report report = check(history, grounding);
+  const Violation* const violation = first_broken(report);
+  Annotator annotator(table.history, history, annotation, grounding);
+  bool wanted = take(annotator.head());
+  bool has_broken = false;
+  for (const Feed& feed : feeds_of(table.history)) {
+    if (!wanted || feed.is_return == table.history.operations[feed.operation].is_write()) continue;
+    has_broken = has_broken || (violation != nullptr && violation->failure &&
+                                violation->failure->call == table.calls[feed.operation]);
+    wanted = take(annotator.event(feed.position, feed.operation, has_broken ? violation : nullptr));
+  }
+  if (wanted) take(verdict_line(report, history, has_broken));
+  return report;
+}
+
 }  // namespace
 
 Report annotate(const History& history, Annotation annotation, Grounding grounding,
                 const TakeLines& take) {
-  Annotator annotator(history, annotation, grounding);
+  if (!history.api_calls.empty()) return annotate_table(history, annotation, grounding, take);
+  Annotator annotator(history, history, annotation, grounding);
   Checker checker(grounding);
   checker.begin(history);
   bool wanted = take(annotator.head());

@@ -92,7 +92,10 @@ std::string invocation_text(const Invocation& call) {
   std::string text = call.on.is_text() ? "namespace(" + brief_text(call.on) + ")."
                      : call.on.is_number() && !names_message ? handle_name(call.on.number()) + '.'
                                                              : "";
-  text += visible(call.verb == ApiVerb::kOperation ? call.way : call.method()) + '(';
+  const std::string name = call.verb == ApiVerb::kOperation  ? call.way
+                           : call.verb == ApiVerb::kGenerate ? "generate"
+                                                             : call.method();
+  text += visible(name) + '(';
   if (names_message) text += handle_name(call.on.number());
   if (call.verb == ApiVerb::kBatch || call.verb == ApiVerb::kTransact) {
     return text + steps_text(call.arguments.at(0)) + ')';
@@ -101,7 +104,9 @@ std::string invocation_text(const Invocation& call) {
     return text + brief_text(call.arguments.at(1)) + ", " + brief_text(call.arguments.at(0)) + ')';
   }
   for (const Datum& argument : call.arguments.items()) {
-    text += (&argument == call.arguments.items().data() ? "" : ", ") + brief_text(argument);
+    const std::optional<std::uint32_t> handle = handle_behind(argument);
+    text += (&argument == call.arguments.items().data() ? "" : ", ") +
+            (handle ? handle_name(*handle) : brief_text(argument));
   }
   return text + ')';
 }
@@ -110,6 +115,7 @@ std::string result_text(const ApiCall& call) {
   const Datum& result = call.reply.result;
   const bool is_move = row_of(call.invocation.verb).group == ApiGroup::kMove;
   if (result.is_null() || result["$"] == "undefined") return is_move ? "the end" : "nothing";
+  if (returns_notifications(call.invocation.verb)) return notifications_text(result, false);
   return brief_text(result);
 }
 
@@ -137,7 +143,8 @@ std::string call_text(const ApiCall& call, bool stores_null) {
   const bool is_shown = returns == ApiResult::kUnlessFalse || made.verb == ApiVerb::kReconnect
                             ? call.reply.result.is_false()
                             : returns != ApiResult::kNothing && returns != ApiResult::kHandle;
-  if (is_shown) text += " -> " + result_text(call);
+  const bool lacks_offset = commits_records(made.verb) && call.reply.result.is_null();
+  if (is_shown && !lacks_offset) text += " -> " + result_text(call);
   if (call.outlasted_lag) return text + ", for as long as replicas may lag";
   return call.was_repeated ? text + ", after polling" : text;
 }

@@ -53,6 +53,8 @@ std::string hidden_difference(const Datum& result, const model::Mismatch& why) {
 std::string sentence_of_failure(const model::Failure& failure, const History& history) {
   const ApiCall& call = history.api_calls[failure.call];
   const std::string made = invocation_text(call.invocation);
+  if (call.reply.status == ApiReply::Status::kRejected)
+    return made + outcome_text(call) + ", but its model returns " + failure.mismatch.expected;
   if (!call.reply.is_ok())
     return made + how_it_failed(call.reply) + visible(call.reply.result.text());
   if (!failure.of_watch.empty()) return failure.mismatch.detail;
@@ -95,6 +97,10 @@ std::vector<std::string> advice_on(const model::Failure& failure, const History&
     advice.emplace_back(
         "if notifications may take longer than that, declare lag_ms in the contract");
   }
+  if (call.reply.result["timed_out"].is_true() && model::is_of_log(history))
+    return {"if a subscriber may take longer than that, declare lag_ms in the contract"};
+  if (call.reply.status == ApiReply::Status::kRejected)
+    return {"if the store may refuse this call, let its model or reference throw Rejected too"};
   if (!call.reply.is_ok()) {
     if (call.reply.facts) advice = frame_lines(call.reply.facts->stack);
     if (!is_defect(call.reply))
@@ -110,16 +116,14 @@ std::vector<std::string> advice_on(const model::Failure& failure, const History&
   return advice;
 }
 
-std::string advice_on_level(Guarantee broken) {
+std::string advice_on_level(Guarantee broken, const History& history) {
   if (is_of_transactions(broken))
     return "docs/spec/keys.md defines " + std::string(to_string(broken));
-  switch (broken) {
-    case Guarantee::kConvergence:
-    case Guarantee::kNoLostWrites:
-      return "if replicas may take longer to converge, declare lag_ms";
-    default:
-      return "docs/reference/guarantees.md defines " + std::string(to_string(broken));
-  }
+  const bool may_lag = (broken == Guarantee::kConvergence || broken == Guarantee::kNoLostWrites) &&
+                       !(model::is_of_log(history) &&
+                         model::contract_of(offer_in(history), history.declared).sees_latest());
+  return may_lag ? "if replicas may take longer to converge, declare lag_ms"
+                 : "docs/reference/guarantees.md defines " + std::string(to_string(broken));
 }
 
 /// The calls that follow one of their client which a fault has left without an answer, each with
@@ -402,7 +406,7 @@ Counterexample model_counterexample(const Violation& found, const History& histo
     made.sentence = sentence_of_failure(*failure, history);
     made.advice = violation.guarantee == Guarantee::kModel
                       ? advice_on(*failure, history)
-                      : std::vector{advice_on_level(violation.guarantee)};
+                      : std::vector{advice_on_level(violation.guarantee, history)};
     const auto first = advice_on_sessions(violation.guarantee, *failure, history);
     made.advice.insert(made.advice.begin(), first.begin(), first.end());
     if (!failure->chain.empty()) add_chain_story(chain_of(*failure, history), made);

@@ -128,6 +128,13 @@ void credit_own_operations(const History& history, Report& report) {
   }
 }
 
+void credit_log(const History& history, const model::Result& found, Report& report) {
+  for (const auto& [id, count] : found.judged) {
+    if (id != Guarantee::kModel && is_claimed(history.declared, id))
+      report[id] = {.answer = Answer::kHolds, .judged = count, .claimed = true};
+  }
+}
+
 void judge_requests(const History& history, Report& report) {
   model::Result all;
   for (const auto& [id, found] : check_requests(history)) {
@@ -173,7 +180,8 @@ Report judge_against_model(const History& history) {
     report.vacuous = found.checked == 0 || (found.is_undecided && !found.failure);
     credit_searches(history, found, report);
     if (found.failure) {
-      record_failure(Guarantee::kModel, *found.failure, history, report);
+      report[found.failure->guarantee].claimed = true;
+      record_failure(found.failure->guarantee, *found.failure, history, report);
     } else if (found.is_undecided) {
       judgement = {.why = "undecided: the calls have too many possible orders",
                    .claimed = true,
@@ -182,6 +190,8 @@ Report judge_against_model(const History& history) {
       judge_replicas_of_table(history, report);
     } else if (model::has_own_model(history)) {
       credit_own_operations(history, report);
+    } else if (model::is_of_log(history)) {
+      credit_log(history, found, report);
     } else {
       judge_replicas_of_table(history, report);
     }

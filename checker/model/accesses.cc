@@ -93,7 +93,7 @@ class Projection {
     for (now_ = 1; now_ < calls_.size(); ++now_) {
       if (!call().reply.is_ok() && !call().reply.is_unknown()) continue;
       const ApiVerbRow& row = row_of(verb());
-      if (row.reach == ApiReach::kQueue || row.group == ApiGroup::kOwn || row.is_record()) continue;
+      if (row.is_of_queue_or_log() || row.group == ApiGroup::kOwn || row.is_record()) continue;
       space_ = call().invocation.on;
       (this->*add)();
     }

@@ -68,7 +68,7 @@ struct Accesses {
   bool may_evict = false;  // so reads that find nothing are omitted
 };
 
-/// Queues and the user's own operations have no accesses.
+/// Queues, logs and the user's own operations have no accesses.
 [[nodiscard]] Accesses project(const History& history, const Contract& contract);
 
 }  // namespace causalcheck::model

@@ -23,6 +23,7 @@ bool Contract::is_atomic(ApiVerb verb) const {
     case ApiVerb::kPutIfAbsent:
     case ApiVerb::kIncrement:
     case ApiVerb::kAppend:
+    case ApiVerb::kCommitMany:
       return true;
     // Where reads may be stale, the level says how these behave.
     case ApiVerb::kBatch:

@@ -1,31 +1,17 @@
 #include "checker/model/model.h"
 
 #include <algorithm>
-#include <map>
 #include <set>
 #include <utility>
 
 #include "checker/model/call_errors.h"
-#include "checker/model/linearize.h"
 #include "checker/model/models.h"
+#include "checker/model/own_calls.h"
 #include "checker/model/table_offer.h"
 #include "checker/model/unsynced.h"
 
 namespace causalcheck::model {
 namespace {
-
-OwnModel recorded_model(const History& history) {
-  std::map<std::pair<double, Position>, OwnStep> steps;
-  for (const Datum& step : history.api_calls.back().reply.result.items()) {
-    if (history.api_calls.back().invocation.verb != ApiVerb::kModel) break;
-    steps[{step.at(0).number(), static_cast<Position>(std::max(step.at(1).number(), 0.0))}] = {
-        step.at(2).number(), step.at(3)};
-  }
-  return [&history, steps = std::move(steps)](double state, std::size_t call) {
-    const auto found = steps.find({state, history.api_calls[call].start});
-    return found == steps.end() ? std::nullopt : std::optional(found->second);
-  };
-}
 
 void keep_earlier(std::optional<Failure> other, std::optional<Failure>& failure) {
   if (other && (!failure || other->call < failure->call)) failure = std::move(other);
@@ -127,49 +113,10 @@ bool has_own_model(const History& history) {
   });
 }
 
-Result check_own(const History& history, const Contract& contract, const OwnModel& own) {
-  const std::vector<ApiCall>& calls = history.api_calls;
-  const std::vector<bool> overlapped = overlapped_calls(history);
-  Result result;
-  std::vector<CallSpan> spans;
-  for (std::size_t i = 0; i < calls.size(); ++i) {
-    const ApiCall& call = calls[i];
-    const ApiVerb verb = call.invocation.verb;
-    if (verb != ApiVerb::kOperation && row_of(verb).reach == ApiReach::kNothing) continue;
-    if (call.reply.is_ok()) {
-      spans.push_back({i, call.start, call.end});
-      result.checked += row_of(verb).returns_nothing() ? 0U : 1U;
-      result.decide(i);
-      result.ordered += overlapped[i] ? 1U : 0U;
-    } else if (call.reply.is_unknown() && row_of(verb).writes) {
-      const bool is_over = is_settled_by_crash(call, history, contract);
-      spans.push_back({i, call.start, is_over ? end_of(call) : kNever, true});
-    }
-  }
-  std::map<std::size_t, Datum> first;
-  std::vector<double> states{0};
-  const Linearized found = linearize(states, spans, [&](double& state, std::size_t index) {
-    const std::optional<OwnStep> step = own(state, index);
-    result.is_undecided = result.is_undecided || !step;
-    if (!step) return false;
-    const ApiCall& call = calls[index];
-    state = step->next;
-    first.try_emplace(index, step->expected);
-    return !call.reply.is_ok() || row_of(call.invocation.verb).returns_nothing() ||
-           call.reply.result == step->expected;
+bool is_of_log(const History& history) {
+  return std::ranges::any_of(history.api_calls, [](const ApiCall& call) {
+    return row_of(call.invocation.verb).is_on_log();
   });
-  result.is_undecided = result.is_undecided || found.answer == Linearized::Answer::kTooLarge;
-  if (found.answer != Linearized::Answer::kNoOrder || result.is_undecided) return result;
-  const Datum& expected = first[found.call];
-  result.failure = {found.call, {expected.is_null() ? "nothing" : brief_text(expected)}};
-  result.failure->mismatch.right = {expected};
-  for (const CallSpan& span : spans) {
-    const ApiCall& wrong = calls[found.call];
-    if (overlapped[found.call] && span.start < wrong.end && span.end > wrong.start) {
-      result.failure->race.push_back(span.call);
-    }
-  }
-  return result;
 }
 
 Result check_calls(const History& history, const OwnModel& own) {
@@ -179,8 +126,11 @@ Result check_calls(const History& history, const OwnModel& own) {
   const History& durable = before_loss ? *before_loss : history;
   Result result;
   if (has_own_model(history)) {
-    const auto check = needs_views(history, contract) ? &check_weak_own : &check_own;
-    result = check(durable, contract, own ? own : recorded_model(history));
+    const OwnModel steps = own ? own : recorded_model(history);
+    result = needs_views(history, contract) ? check_weak_own(durable, contract, steps)
+                                            : check_own(history, contract, steps);
+  } else if (is_of_log(history)) {
+    result = check_log(history, contract);
   } else if (std::optional<Result> passed = pass_map_quickly(history, contract)) {
     result = *std::move(passed);
   } else {

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -11,7 +12,8 @@
 #include "checker/history.h"
 #include "checker/verdict.h"
 
-// Checks a run of the whole API against a sequential model: a map, a queue, or the user's own.
+// Checks a run of the whole API against a sequential model: a map, a queue, a log, or the user's
+// own.
 
 namespace causalcheck::model {
 
@@ -23,6 +25,8 @@ struct Result {
   /// For each of History::api_calls, whether it was decided. A read is if the model would have
   /// rejected another plausible result, and a write if such a read showed its effect.
   std::vector<bool> decided{};
+  /// Of a log: how many results could have broken each guarantee.
+  std::map<Guarantee, std::uint64_t> judged{};
 
   /// Of another check of the same history.
   void add(Result other);
@@ -32,16 +36,27 @@ struct Result {
   }
 };
 
-/// What the user's model makes of one call in one state. States are numbers, and 0 is the first.
+/// Asks what the user's model makes of one call in one state. States are numbers, and 0 is the
+/// first.
+struct OwnQuestion {
+  double state = 0;
+  std::size_t call = 0;   // an index into History::api_calls
+  Datum arguments{};      // null, or those of the call with the model's own ids
+  bool may_stop = false;  // the answer has to include the ways to leave the call half done
+};
 struct OwnStep {
+  enum class End : std::uint8_t { kDone, kRefused, kHalfDone };
   double next = 0;
   Datum expected{};
+  End end = End::kDone;
 };
-/// `call` is an index into History::api_calls. None if the step is not known.
-using OwnModel = std::function<std::optional<OwnStep>(double state, std::size_t call)>;
+/// Returns each outcome that the model allows. Empty if they are not known.
+using OwnModel = std::function<std::vector<OwnStep>(const OwnQuestion&)>;
 
 /// Whether the run is checked against the user's own model.
 [[nodiscard]] bool has_own_model(const History& history);
+/// Whether it calls the verbs of a log.
+[[nodiscard]] bool is_of_log(const History& history);
 
 /// Uses the steps that the history's ApiVerb::kModel call lists, unless `own` is given.
 [[nodiscard]] Result check_calls(const History& history, const OwnModel& own = {});

@@ -14,6 +14,7 @@ namespace causalcheck::model {
 [[nodiscard]] Result check_eviction(const History& history, const Contract& contract);
 [[nodiscard]] Result check_queue(const History& history, const Contract& contract);
 [[nodiscard]] Result check_watches(const History& history, const Contract& contract);
+[[nodiscard]] Result check_log(const History& history, const Contract& contract);
 [[nodiscard]] Result check_own(const History& history, const Contract& contract,
                                const OwnModel& own);
 

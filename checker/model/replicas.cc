@@ -58,7 +58,7 @@ std::optional<std::size_t> write_behind_count(
 std::map<Guarantee, Result> check_replicas(const History& history) {
   using enum Guarantee;
   std::map<Guarantee, Result> results;
-  if (history.api_calls.empty() || has_own_model(history)) return results;
+  if (history.api_calls.empty() || has_own_model(history) || is_of_log(history)) return results;
   const Contract contract = contract_of(offer_in(history), history.declared);
   const bool reads_nodes = std::ranges::any_of(history.api_calls, [](const ApiCall& call) {
     return call.invocation.verb == ApiVerb::kGetAt;

@@ -16,6 +16,7 @@ struct ContractTerms {
   enum class Cursors : std::uint8_t { kWeak, kSnapshot, kLive };
   enum class Eviction : std::uint8_t { kUndeclared, kLru, kFifo };
   enum class OrderScope : std::uint8_t { kKey, kNamespace, kAll };
+  enum class Offsets : std::uint8_t { kDense, kSparse, kNone };
   enum class Links : std::uint8_t { kDatagram, kOrdered, kAtLeastOnce, kReliable, kFifo, kTcp };
 
   ContractTerms() = default;
@@ -54,6 +55,11 @@ struct ContractTerms {
   Datum exact_expiry{};
 
   bool has_siblings = false;  // it keeps concurrent values of a key, and a read shows one of them
+
+  // Of a log.
+  Offsets offsets = Offsets::kDense;
+  bool has_retention = false;  // it may drop its oldest records at any time
+  bool has_single_topic = false;
 
   // Of nodes on a simulated network.
   Links links = Links::kDatagram;
@@ -140,11 +146,14 @@ struct TableOffer {
   ContractTerms contract{};
   Datum verbs{};       // a list of methods
   Datum operations{};  // the kinds of the arguments of each, by its name
-  Datum options{};     // the choices of each, by its name
+  // Lists of names.
+  Datum read_only{};    // operations
+  Datum makes_ids{};    // operations
+  Datum model_verbs{};  // the verbs that the model of the operations has too
+  Datum options{};      // the choices of each, by its name
   bool has_namespaces = false;
   bool has_acks = false;
   bool has_reference = false;
-  bool model_has_map = false;
   bool has_revisions = false;
   bool connects = false;
   std::optional<bool> takes_tokens{};  // none: its library cannot reconnect a client
@@ -171,6 +180,14 @@ struct TableOffer {
   std::optional<NetworkOffer> network{};
   LibraryOffer library{};
 
+  /// Whether `call` can change the data of the store.
+  [[nodiscard]] bool changes_data(const Invocation& call) const {
+    return row_of(call.verb).writes &&
+           (call.verb != ApiVerb::kOperation || !read_only.lists(call.way));
+  }
+  [[nodiscard]] bool makes_id(const Invocation& call) const {
+    return call.verb == ApiVerb::kOperation && makes_ids.lists(call.way);
+  }
   /// Whether one object of the store can be called in tight loops.
   [[nodiscard]] bool can_burst() const {
     return library.takes_bursts && overlaps && !is_synchronous && !connects && !network &&

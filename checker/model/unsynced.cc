@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "checker/model/call_errors.h"
 #include "checker/model/models.h"
 
 namespace causalcheck::model {
@@ -62,12 +63,10 @@ void narrow_to_outcome(std::uint32_t call, bool has_survived, Space& space) {
   }
 }
 
-}  // namespace
-
-UnsyncedCalls unsynced_calls(const History& history, const Contract& contract) {
-  if (!contract.needs_sync || history.faults.empty()) return {};
+/// Calls `visit(index, is_undone_by)` for each write, from the last to the first.
+template <class Visit>
+void for_each_write(const History& history, const Contract& contract, const Visit& visit) {
   const std::vector<ApiCall>& calls = history.api_calls;
-  UnsyncedCalls found{loss_windows(history, contract), std::vector<bool>(calls.size())};
   std::map<std::uint32_t, const ApiCall*> next_sync;  // by session
   const ApiCall* next_close = nullptr;
   for (std::size_t i = calls.size(); i-- > 0;) {
@@ -83,11 +82,60 @@ UnsyncedCalls unsynced_calls(const History& history, const Contract& contract) {
       next_close = &call;
     const bool is_step = call.invocation.on.is_number() && row_of(verb).is_on_map();
     if (!row_of(verb).writes || is_step) continue;
-    found.undoable[i] = std::ranges::any_of(found.losses, [&](const LossWindow& loss) {
+    visit(i, [&](const LossWindow& loss) {
       return is_at_risk(call, sync == nullptr && loss.is_kill ? next_close : sync, loss);
     });
   }
+}
+
+/// When a write without a response may vanish again: at any restart or reopening.
+void add_losses_of_unanswered(const History& history, const Contract& contract,
+                              std::vector<PossibleLoss>& losses) {
+  const std::vector<ApiCall>& calls = history.api_calls;
+  const Position fixed_from = reads_fix_writes_from(history, contract);
+  const auto add = [&](Position start, Position end) {
+    PossibleLoss& loss = losses.emplace_back(start, end);
+    for (std::size_t i = 0; i < calls.size() && calls[i].start < fixed_from; ++i) {
+      if (calls[i].reply.is_unknown() && row_of(calls[i].invocation.verb).writes &&
+          end_of(calls[i]) < end)
+        loss.calls.push_back(i);
+    }
+  };
+  for (const FaultWindow& fault : history.faults) {
+    if (restarts_store(fault) || harms_disk(fault)) add(fault.start, fault.end);
+  }
+  for (const ApiCall& call : calls) {
+    if (call.invocation.verb == ApiVerb::kReopen) add(call.start, end_of(call));
+  }
+}
+
+}  // namespace
+
+UnsyncedCalls unsynced_calls(const History& history, const Contract& contract) {
+  if (!contract.needs_sync || history.faults.empty()) return {};
+  UnsyncedCalls found{loss_windows(history, contract), std::vector<bool>(history.api_calls.size())};
+  for_each_write(history, contract, [&](std::size_t i, const auto& is_undone_by) {
+    found.undoable[i] = std::ranges::any_of(found.losses, is_undone_by);
+  });
   return found;
+}
+
+std::vector<PossibleLoss> possible_losses(const History& history, const Contract& contract) {
+  std::vector<PossibleLoss> losses;
+  if (history.faults.empty()) return losses;
+  const std::vector<LossWindow> windows =
+      contract.needs_sync ? loss_windows(history, contract) : std::vector<LossWindow>();
+  for (const LossWindow& window : windows) losses.push_back({window.start, window.end});
+  for_each_write(history, contract, [&](std::size_t i, const auto& is_undone_by) {
+    for (std::size_t k = 0; k < windows.size(); ++k) {
+      if (is_undone_by(windows[k])) losses[k].calls.insert(losses[k].calls.begin(), i);
+      if (windows[k].is_final && end_of(history.api_calls[i]) < windows[k].start) break;
+    }
+  });
+  add_losses_of_unanswered(history, contract, losses);
+  std::erase_if(losses, [](const PossibleLoss& loss) { return loss.calls.empty(); });
+  std::ranges::stable_sort(losses, {}, &PossibleLoss::start);
+  return losses;
 }
 
 std::optional<History> before_first_loss(const History& history, const Contract& contract) {

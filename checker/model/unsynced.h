@@ -36,6 +36,18 @@ struct UnsyncedCalls {
 
 [[nodiscard]] UnsyncedCalls unsynced_calls(const History& history, const Contract& contract);
 
+/// A span in which the store may undo `calls`, which ascend.
+struct PossibleLoss {
+  Position start = 0;
+  Position end = 0;
+  std::vector<std::size_t> calls{};
+};
+
+/// By start. Beside the unsynced writes they have those without a response, which a recovery may
+/// show before they are durable.
+[[nodiscard]] std::vector<PossibleLoss> possible_losses(const History& history,
+                                                        const Contract& contract);
+
 /// The calls before a successful write may have been undone, for the models that cannot undo one.
 /// None if that never happens.
 [[nodiscard]] std::optional<History> before_first_loss(const History& history,

@@ -73,7 +73,7 @@ Datum absent_value(const Contract& contract) {
 bool has_known_changes(ApiVerb verb) {
   return verb != ApiVerb::kIncrement && verb != ApiVerb::kAppend && verb != ApiVerb::kPutExpiring &&
          verb != ApiVerb::kExpire && verb != ApiVerb::kOperation &&
-         row_of(verb).reach != ApiReach::kQueue;
+         !row_of(verb).is_of_queue_or_log();
 }
 
 std::optional<KeyChanges> changes_in(const History& history, const Contract& contract) {

@@ -21,7 +21,10 @@ class ViewSearch {
     const std::vector<bool> overlapped = overlapped_calls(history);
     for (std::size_t i = 1; i < overlapped.size() && calls_.size() < kWeakOwnCallsMax; ++i) {
       const ApiCall& call = history.api_calls[i];
-      if (overlapped[i] || call.invocation.verb == ApiVerb::kReopen) break;
+      // In each view the model would make up other ids.
+      if (overlapped[i] || call.invocation.verb == ApiVerb::kReopen ||
+          offer_.makes_id(call.invocation))
+        break;
       const bool was_made = call.reply.is_ok() || call.reply.is_unknown();
       if (was_made && row_of(call.invocation.verb).reach != ApiReach::kNothing) calls_.push_back(i);
     }
@@ -71,9 +74,9 @@ class ViewSearch {
     return (view & needed) == needed;
   }
 
-  std::optional<OwnStep> step(double state, std::size_t i) {
-    std::optional<OwnStep> made = own_(state, calls_[i]);
-    result_.is_undecided = result_.is_undecided || !made;
+  std::vector<OwnStep> steps(double state, std::size_t i) {
+    std::vector<OwnStep> made = own_({state, calls_[i], {}, !call_at(i).reply.is_ok()});
+    result_.is_undecided = result_.is_undecided || made.empty();
     return made;
   }
 
@@ -85,7 +88,7 @@ class ViewSearch {
       if (!has(view, last) || has(followed, last)) continue;
       if (contract_.reads_own_writes) followed |= session_before(last);
       for (const double state : states_after(view & ~(1U << last))) {
-        if (const auto made = step(state, last)) found->second.insert(made->next);
+        for (const OwnStep& made : steps(state, last)) found->second.insert(made.next);
       }
     }
     return found->second;
@@ -95,8 +98,9 @@ class ViewSearch {
     const ApiCall& call = call_at(i);
     if (!call.reply.is_ok() || row_of(call.invocation.verb).returns_nothing()) return true;
     return std::ranges::any_of(states_after(view), [&](double state) {
-      const std::optional<OwnStep> made = step(state, i);
-      return made && made->expected == call.reply.result;
+      return std::ranges::any_of(steps(state, i), [&](const OwnStep& made) {
+        return made.end == OwnStep::End::kDone && made.expected == call.reply.result;
+      });
     });
   }
 
@@ -118,6 +122,7 @@ class ViewSearch {
   const History& history_;
   const Contract& contract_;
   const OwnModel& own_;
+  const TableOffer offer_ = offer_in(history_);
   std::vector<std::size_t> calls_{};
   std::vector<View> views_{};
   std::map<View, std::set<double>> states_{{0, {0}}};

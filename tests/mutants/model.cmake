@@ -208,11 +208,11 @@ causalcheck_add_mutant(model_other_types_are_no_excuse FILE model/call_errors.cc
   FROM "may_meet_other_type(index, history)"
   TO "false")
 
-causalcheck_add_mutant(model_own_results_unchecked FILE model/model.cc
-  FROM "call.reply.result == step->expected"
+causalcheck_add_mutant(model_own_results_unchecked FILE model/check_own.cc
+  FROM "is_expected_result(call, step.expected, ids, contract_)"
   TO "true")
-causalcheck_add_mutant(model_own_calls_never_land_late FILE model/model.cc
-  FROM "call.reply.is_unknown() && row_of(verb).writes"
+causalcheck_add_mutant(model_own_calls_never_land_late FILE model/own_calls.cc
+  FROM "call.reply.is_unknown() && offer.changes_data(call.invocation)"
   TO "false")
 
 causalcheck_add_mutant(model_views_lack_own_calls FILE model/weak_operations.cc

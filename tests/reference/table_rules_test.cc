@@ -236,9 +236,10 @@ TEST(TableRules, Revisions) {
 
 /// The user's operation adds its argument to a sum, and returns that.
 bool breaks_own_model(const History& history) {
-  const auto step = [&](double sum, std::size_t call) {
-    sum += history.api_calls[call].invocation.arguments.at(0).number();
-    return model::OwnStep{sum, Datum::of_number(sum)};
+  const auto step = [&](const model::OwnQuestion& asked) {
+    const double sum =
+        asked.state + history.api_calls[asked.call].invocation.arguments.at(0).number();
+    return std::vector{model::OwnStep{sum, Datum::of_number(sum)}};
   };
   return model::check_calls(history, step).failure.has_value();
 }

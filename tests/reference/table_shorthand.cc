@@ -77,7 +77,7 @@ class TableReader {
       call.client = static_cast<ClientId>(std::exchange(name, value()).text().at(0) - 'A');
     const Datum on = skip(".") ? std::exchange(name, value()) : Datum();
     call.invocation = {
-        known(invocation_of(name == "operation" ? "operation.own" : name.text())).verb,
+        known(invocation_of(name == "operation" ? "operation.own" : name.text(), true)).verb,
         {},
         value(),
         on};

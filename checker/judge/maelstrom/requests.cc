@@ -22,8 +22,8 @@ model::Result check_each_result(const History& history, std::size_t first,
     call.end = call.start + 1;
     if (i < first || !call.reply.is_ok()) call.reply.status = ApiReply::Status::kSkipped;
   }
-  return model::check_own(serial, {}, [&](double state, std::size_t call) {
-    return std::optional(model::OwnStep{state, expected(history.api_calls[call])});
+  return model::check_own(serial, {}, [&](const model::OwnQuestion& asked) {
+    return std::vector{model::OwnStep{asked.state, expected(history.api_calls[asked.call])}};
   });
 }
 
