@@ -234,6 +234,7 @@ causalcheck_add_library(
     run/agreement.cc run/agreement.h
     run/api_run.cc run/api_run.h
     run/burst.cc run/burst.h
+    run/model_steps.cc run/model_steps.h
     run/response_size.cc run/response_size.h
     run/backend_calls.cc run/backend_calls.h
     run/backend_resets.cc run/backend_resets.h
@@ -397,6 +398,7 @@ causalcheck_add_library(
     store/nodes/node_network.cc store/nodes/node_network.h
     store/nodes/node_event_queue.h
     store/table/open_store.cc store/table/open_store.h
+    store/table/reference_model.cc store/table/reference_model.h
     store/table/burst_threads.cc store/table/burst_threads.h
     store/table/kept_results.cc store/table/kept_results.h
     store/table/store_error.cc store/table/store_error.h
@@ -528,6 +530,10 @@ causalcheck_add_library(
     workload/table/scale_draws.cc workload/table/scale_draws.h
     workload/table/small_draws.cc workload/table/small_draws.h
     workload/table/store_access.cc workload/table/store_access.h
+    workload/table/earlier_results.cc workload/table/earlier_results.h
+    workload/table/log_draws.cc workload/table/log_draws.h
+    workload/table/operation_draws.cc workload/table/operation_draws.h
+    workload/table/result_links.cc workload/table/result_links.h
     workload/table/queue_drain.cc workload/table/queue_drain.h
     workload/table/store_guard.cc workload/table/store_guard.h
     workload/table/targets.cc workload/table/targets.h

@@ -44,6 +44,9 @@ struct ApiTable {
   Datum contract{};
   /// The kinds of the arguments of each of one's own operations, by its name.
   std::map<std::string, Datum> operations{};
+  /// The names of those that only read, and of those whose result is an id that the store makes up.
+  std::vector<std::string> read_only{};
+  std::vector<std::string> makes_ids{};
   /// Makes the model of those operations: a simple implementation with the same verbs.
   std::function<ApiTable()> reference{};
   /// Whether several threads may call it at once. Otherwise no calls overlap.
@@ -54,8 +57,8 @@ struct ApiTable {
   /// Watches a key or prefix, behind the revision `after` unless that is 0. Returns what ends it.
   using Watch = std::function<std::function<void()>(const std::string& target, const Notify& notify,
                                                     std::int64_t after)>;
-  /// "watch" and "watchPrefix" (docs/reference/tables.md), of a store whose keys and values are
-  /// text.
+  /// "watch", "watchPrefix" and "subscribe" (docs/reference/tables.md), of a store whose keys and
+  /// values are text.
   std::map<std::string, Watch> watches{};
 
   /// The store is new and empty, and the test may destroy all data that it can reach. Otherwise
@@ -114,6 +117,12 @@ class ApiEnvironment {
   [[nodiscard]] virtual S3Access s3() const {
     throw std::logic_error("env.s3() needs the option .s3 = true");
   }
+
+  // For a reference (docs/guide/operations.md).
+  /// Any number below `count`. The store may do what the reference does for any of them.
+  [[nodiscard]] static int choose(int count);
+  /// True only for a call that a fault may have ended here. The reference then returns at once.
+  [[nodiscard]] static bool interrupted() { return choose(0) == 1; }
 
   // Named points (docs/guide/points.md), for any thread. harness/points.h has them as macros.
   /// Mostly false. Where it is true, take a rare path; that counts as a fault.

@@ -134,7 +134,9 @@ void drop_illegal_calls(Draft& draft) {
     const Invocation& call = entry.invocation;
     const bool aliases =
         may_alias && call.on.is_null() && row_of(call.verb).reach != ApiReach::kNothing;
-    const bool repeats = call.verb == ApiVerb::kEnqueue && !messages.insert(call.arguments).second;
+    bool repeats = false;
+    if (row_of(call.verb).is_of_queue_or_log())
+      visit_values(call, [&](const Datum& one) { repeats |= !messages.insert(one).second; });
     if (entry.is(Verb::kInvoke) && (aliases || repeats || !is_within_limits(call, *draft.rules)))
       continue;
     draft.plan.script.push_back(entry);

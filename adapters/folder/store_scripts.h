@@ -3,6 +3,7 @@
 #include <rapidcheck.h>
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <ostream>
@@ -12,6 +13,7 @@
 
 #include "adapters/folder/store_test.h"
 #include "harness/testing/rapidcheck.h"
+#include "harness/testing/verbs.h"
 
 // RapidCheck makes and shrinks scripts of a whole table (docs/reference/cpp.md). Users include this
 // as <causalcheck/rapidcheck.h>, and link causalcheck::store_scripts.
@@ -26,6 +28,18 @@ struct DatumGen {
                          [](const T& one) { return typed_data::to_datum(one); })) {}
   rc::Gen<Datum> gen;
 };
+
+namespace args {
+
+/// An argument of Verbs::operation from a generator, also in a test without StoreScripts.
+template <class T>
+Kind<T> from(rc::Gen<T> generator) {
+  return generated([generator](int seed, int size) {
+    return generator(rc::Random(static_cast<std::uint64_t>(seed)), size).value();
+  });
+}
+
+}  // namespace args
 
 /// What is not set is drawn as in a campaign.
 struct ScriptGenerators {

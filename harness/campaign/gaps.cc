@@ -48,7 +48,7 @@ std::string why_undecided(const Coverage& coverage, const std::string& method) {
   if (verb == ApiVerb::kClose) return "not called; concurrent_close needs close in the table";
   if (verb == ApiVerb::kResume) return "no call succeeded; it needs notifications with revisions";
   if (count_of_method(coverage.api_calls, method) == 0) return "offered, but no call succeeded";
-  if (opens_watch(verb)) return "opened, but no notification came";
+  if (gets_notifications(verb)) return "opened, but no notification came";
   if (row_of(verb).opens_handle()) return "opened, but no read of it had a result to check";
   if (verb == ApiVerb::kAck) return "a lost ack would look like a duplicate, which was allowed";
   return "called, but any result would have passed";
@@ -132,7 +132,7 @@ void add_undecided(const Coverage& coverage, std::vector<Untested>& all) {
 std::map<std::string, std::vector<std::string>> unmet_verbs(const Coverage& coverage) {
   std::set<std::string> verbs;
   for (const auto& [method, decided] : coverage.decided) {
-    const std::optional<Invocation> call = invocation_of(method);
+    const std::optional<Invocation> call = invocation_of(method, true);
     if (decided == 0 || !call) continue;
     const ApiVerbRow& row = row_of(call->verb);
     if (row.is_listed || call->verb == ApiVerb::kOperation) verbs.emplace(row.name);

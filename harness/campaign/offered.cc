@@ -35,7 +35,7 @@ bool needs_table(const std::string& name) {
                                       kList, kTransact, kPutExpiring, kMaintain};
   if (name == kNamespaceMethod || name == "operations") return true;
   const std::optional<Invocation> call = invocation_of(verb_spelling(name));
-  return call && row_of(call->verb).is_listed &&
+  return call && row_of(call->verb).is_listed && !row_of(call->verb).is_on_log() &&
          (!call->way.empty() || std::ranges::count(kOfPlainStores, call->verb) == 0);
 }
 

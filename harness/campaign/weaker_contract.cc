@@ -81,6 +81,13 @@ void add_deliveries(const model::Contract& contract, std::vector<Concession>& al
   all.push_back({"watch", Datum::of_list({}), "a watch may miss, repeat and reorder changes"});
 }
 
+void add_log_terms(std::vector<Concession>& all) {
+  const Datum yes = Datum::of_boolean(true);
+  all.insert(all.end(), {{"single_topic", yes, "it is one log, whatever the topic"},
+                         {"offsets", "sparse", "its offsets may have gaps"},
+                         {"offsets", "none", "what a commit returns is no offset"}});
+}
+
 void add_durability(const TableOffer& offer, const History& history, std::vector<Concession>& all) {
   const auto is_worse_than_kill = [](const FaultWindow& fault) {
     return fault.kind == to_string(FaultKind::kPowerLoss) ||
@@ -100,6 +107,7 @@ std::vector<Concession> checkable_concessions(const History& history) {
   const model::Contract contract = model::contract_of(offer, history.declared);
   std::vector<Concession> all;
   add_atomicity(offer, contract, all);
+  if (model::is_of_log(history)) add_log_terms(all);
   add_deliveries(contract, all);
   add_durability(offer, history, all);
   add_levels(offer, all);
@@ -110,6 +118,13 @@ std::vector<Concession> checkable_concessions(const History& history) {
     all.push_back({"evicts", Datum::of_boolean(true),
                    "it is a cache, which may drop any key. If it does so only when it is full, "
                    "declare its capacity instead"});
+  }
+  if (!has_races && history.faults.empty() && model::is_of_log(history) &&
+      std::ranges::none_of(history.api_calls, [](const ApiCall& call) {
+        return call.invocation.verb == ApiVerb::kReopen;
+      })) {
+    all.push_back(
+        {"retention", Datum::of_boolean(true), "it may drop its oldest records at any time"});
   }
   return all;
 }

@@ -10,6 +10,7 @@
 #include "checker/clocks/logs/history_clocks.h"
 #include "checker/clocks/logs/log_check.h"
 #include "checker/clocks/logs/races.h"
+#include "checker/model/as_operations.h"
 #include "checker/visible.h"
 #include "harness/formats/history/history_file.h"
 #include "harness/support/files/text_input.h"
@@ -223,7 +224,7 @@ Attempt<Asked> read_history_clocks(std::string text) {
                             " (a log of JSON objects with clocks in them needs --parser)");
   }
   Asked asked;
-  asked.log.executions.push_back({"", stamped_log_of(history->history)});
+  asked.log.executions.push_back({"", stamped_log_of(model::with_operations(history->history))});
   asked.doubts = history->history.doubts;
   if (asked.log.executions.front().log.events().empty()) {
     return Refusal::because("the history has no write and no read of a message");

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <map>
 #include <utility>
 #include <vector>
 
@@ -86,11 +85,6 @@ std::size_t stretch_length(std::span<const ApiCall> calls, std::span<const Scrip
     open_until = std::max(open_until, calls[i].end);
   }
   return calls.size();
-}
-
-bool is_in_own_model(const ApiCall& call) {
-  const bool was_made = call.reply.is_ok() || call.reply.is_unknown();
-  return was_made && row_of(call.invocation.verb).reach != ApiReach::kNothing;
 }
 
 }  // namespace
@@ -177,46 +171,6 @@ Result<void> run_in_stretches(const Plan& plan, OffersApi& api, Recorder& record
     if (may_stop && options.skips_call && options.skips_call(all.size() - rest.size())) break;
   }
   return {};
-}
-
-Result<ApiCall> model_steps(OffersApi& api, const History& history) {
-  const std::vector<ApiCall>& calls = history.api_calls;
-  const std::vector<bool> overlapped = model::overlapped_calls(history);
-  std::map<std::pair<double, std::size_t>, model::OwnStep> known;
-  Result<void> outcome;
-  // The calls that follow one by one are asked for in the same request.
-  const auto fetch = [&](double state, std::size_t first) {
-    std::vector<ApiCall> chain;
-    std::vector<std::size_t> places;
-    for (std::size_t i = first; i < calls.size(); ++i) {
-      if (!is_in_own_model(calls[i])) continue;
-      if (i > first && (overlapped[i] || overlapped[first] || !calls[i].reply.is_ok())) break;
-      chain.push_back(calls[i]);
-      places.push_back(i);
-    }
-    const Result<Datum> steps = api.step_model(state, chain);
-    if (steps.has_error()) outcome = steps.error();
-    for (std::size_t i = 0; steps.has_value() && i < std::min(places.size(), steps->items().size());
-         ++i) {
-      const model::OwnStep step{steps->at(i).at(0).number(), steps->at(i).at(1)};
-      known.try_emplace({std::exchange(state, step.next), places[i]}, step);
-    }
-  };
-  static_cast<void>(model::check_calls(history, [&](double state, std::size_t call) {
-    if (outcome.has_value() && !known.contains({state, call})) fetch(state, call);
-    const auto found = known.find({state, call});
-    return found == known.end() ? std::nullopt : std::optional(found->second);
-  }));
-  if (outcome.has_error()) return outcome.error();
-  std::vector<Datum> steps;
-  steps.reserve(known.size());
-  for (const auto& [from, step] : known) {
-    steps.push_back(Datum::of_list({Datum::of_number(from.first),
-                                    Datum::of_number(static_cast<double>(calls[from.second].start)),
-                                    Datum::of_number(step.next), step.expected}));
-  }
-  return ApiCall{
-      {ApiVerb::kModel}, {ApiReply::Status::kOk, Datum::of_list(std::move(steps))}, 0, 1, 2};
 }
 
 FatalEnd note_api_error(const Report& report, Recorder& recorder) {

@@ -33,10 +33,6 @@ void note_withheld_calls(const Plan& plan, const History& history, Report& repor
                                             const AgreementLimits& limits,
                                             const RunnerOptions& options);
 
-/// Asks the user's model for the steps that the check of `history` needs, and returns them as its
-/// ApiVerb::kModel call. Errors: the model's.
-[[nodiscard]] Result<ApiCall> model_steps(OffersApi& api, const History& history);
-
 /// Notes an error, a hang or an exit that neither a fault nor the model accounts for, so
 /// that the run is shrunk. `report` is of the run.
 /// Returns whether that call was the end of its store.

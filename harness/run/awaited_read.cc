@@ -4,6 +4,8 @@
 #include <chrono>
 #include <cstdint>
 
+#include "checker/model/log_topics.h"
+#include "checker/model/model.h"
 #include "checker/model/replaced_versions.h"
 
 namespace causalcheck {
@@ -37,6 +39,7 @@ Time time_for_link(const AgreementLimits& limits) {
 }  // namespace
 
 bool lacks_latest_write(const History& history, const model::Contract& contract, bool is_link) {
+  if (model::is_of_log(history)) return model::lacks_latest_record(history, contract);
   const model::Accesses accesses = model::project(history, contract);
   const model::CallAccesses& last = accesses.calls.back();
   const auto writer = std::find_if(accesses.calls.rbegin(), accesses.calls.rend(),

@@ -181,7 +181,7 @@ std::string missing_call(const Plan& plan, const History& history) {
     const bool is_conditional = call.verb == ApiVerb::kAck || call.verb == ApiVerb::kNack ||
                                 (!row_of(call.verb).is_listed && call.verb != ApiVerb::kSeek &&
                                  call.verb != ApiVerb::kOperation);
-    if (is_conditional) continue;
+    if (is_conditional || call.uses_results()) continue;
     const TableOffer offer = offer_in(history);
     const bool is_lacking = !call.on.is_number() && !offers_method(offer, call);
     // Reads of a shared store are also skipped when foreign rows turn up during a run.

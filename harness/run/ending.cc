@@ -21,7 +21,7 @@ namespace causalcheck {
 namespace {
 
 bool is_plain_read(const Invocation& call) {
-  return row_of(call.verb).only_reads_map() || call.verb == ApiVerb::kLength;
+  return row_of(call.verb).only_reads() || call.verb == ApiVerb::kLength;
 }
 
 /// Whether call `index` is an increment of a key to which a later call may have given a text.
@@ -47,7 +47,7 @@ std::vector<ApiCall> failed_calls(const History& history, bool has_nodes) {
     if (made.verb == ApiVerb::kDrain) made = {ApiVerb::kDequeue};
     const ApiVerbRow& row = row_of(made.verb);
     if ((!row.is_listed && made.verb != ApiVerb::kOperation) || row.opens_handle() ||
-        made.on.is_number())
+        made.on.is_number() || row.takes(ApiArgument::kOffset))
       continue;
     // Elsewhere, a call that neither raised an error nor hung was kept from the store by a fault.
     // Maintenance need not finish at every node.
@@ -88,9 +88,10 @@ std::vector<ApiCall> puts_of_same_keys(const ApiCall& write, const TableOffer& o
 std::optional<Invocation> probing_read(const TableOffer& offer) {
   for (Invocation method : methods_in(offer)) {
     if (method.verb == ApiVerb::kLength) return method;
-    if (method.verb != ApiVerb::kGet) continue;
+    if (method.verb != ApiVerb::kGet && method.verb != ApiVerb::kRead) continue;
     const std::vector<ApiCall> writes = probing_calls(offer);
-    if (writes.empty() || writes.front().invocation.verb != ApiVerb::kPut) continue;
+    if (writes.empty() || row_of(writes.front().invocation.verb).reach != row_of(method.verb).reach)
+      continue;
     method.arguments = Datum::of_list({writes.front().invocation.arguments.at(0)});
     return method;
   }

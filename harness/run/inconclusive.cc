@@ -28,7 +28,8 @@ bool has_taken_data(const History& history, Position cut) {
   for (const ApiCall& call : history.api_calls) {
     const Invocation& made = call.invocation;
     if (!call.reply.is_ok() || call.end > cut) continue;
-    if (made.verb == ApiVerb::kPut || made.verb == ApiVerb::kEnqueue) return true;
+    if (made.verb == ApiVerb::kPut || made.verb == ApiVerb::kEnqueue || commits_records(made.verb))
+      return true;
     if (made.verb != ApiVerb::kOperation) continue;
     const auto first =
         first_results.try_emplace(made.way + made.arguments.json(), call.reply.result).first;

@@ -10,6 +10,7 @@
 #include "checker/model/model.h"
 #include "harness/run/api_run.h"
 #include "harness/run/interrupted.h"
+#include "harness/run/model_steps.h"
 #include "harness/run/run_parts.h"
 #include "harness/run/settled_reads.h"
 #include "harness/run/store_closing.h"

@@ -125,7 +125,7 @@ void note_gaps_of_nodes(const History& history, const TableOffer& offer, Coverag
   std::set<std::uint32_t> rejecting;
   std::set<std::uint32_t> serving;
   for (const ApiCall& call : std::span(history.api_calls).subspan(model::settle_in(history))) {
-    if (!call.node || (!row_of(call.invocation.verb).only_reads_map() && !has_requests)) continue;
+    if (!call.node || (!row_of(call.invocation.verb).only_reads() && !has_requests)) continue;
     (call.reply.status == ApiReply::Status::kRejected ? rejecting : serving).insert(*call.node);
   }
   for (const std::uint32_t node : rejecting) {
@@ -154,6 +154,8 @@ void note_run_gaps(const History& history, const TableOffer& offer, Coverage& co
   }
   note_unreadable_keys(history, coverage);
   note_refused_writers(history, coverage);
+  if (offer.contract.atomic.is_false() && !history.faults.empty() && model::has_own_model(history))
+    note_gap(coverage.left_out, Gap::kHalfDoneOperations);
   note_excused_errors(history, coverage);
   note_reads_before_sync(history, offer, coverage);
   if (offer.network) note_gaps_of_nodes(history, offer, coverage);

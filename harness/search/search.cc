@@ -67,7 +67,7 @@ std::string search_flags(const CampaignOptions& options, const SearchScope& scop
 }
 
 /// How far the search of each program is.
-struct Position {
+struct SearchPosition {
   struct Outcome {
     bool done = false;
     Explored explored{};
@@ -126,7 +126,7 @@ class ProgramSearch final : public SearchSubject {
   std::uint64_t runs_before_ = 0;
   std::atomic<std::uint64_t> runs_{0};  // counted where they are limited
   std::mutex mutex_{};
-  Position position_{};
+  SearchPosition position_{};
   const SearchedProgram* broken_ = nullptr;
 };
 
@@ -209,7 +209,7 @@ SearchTally ProgramSearch::tally() {
 void ProgramSearch::restore(const CampaignResult& earlier) {
   runs_before_ = earlier.summary.runs;
   Bookmark bookmark(earlier.position);
-  Position kept = position_;
+  SearchPosition kept = position_;
   kept.keep_in(bookmark);
   const bool in_range = kept.begun.empty() || kept.begun.rbegin()->first < programs_->all.size();
   // Otherwise every program is searched again.

@@ -8,6 +8,7 @@
 #include "harness/search/programs.h"
 #include "harness/support/text/words.h"
 #include "harness/workload/table/argument_draws.h"
+#include "harness/workload/table/operation_draws.h"
 
 namespace causalcheck {
 namespace {
@@ -21,6 +22,7 @@ ApiVerb first_write_for(const std::vector<Invocation>& methods) {
   using enum ApiVerb;
   if (has_verb(methods, kOperation)) return kOperation;
   if (row_of(methods.front().verb).reach == ApiReach::kQueue) return kEnqueue;
+  if (row_of(methods.front().verb).is_on_log()) return kCommitRecord;
   return has_verb(methods, kIncrement) ? kIncrement : kPut;
 }
 
@@ -28,7 +30,8 @@ ApiVerb first_write_for(const std::vector<Invocation>& methods) {
 bool can_race(ApiVerb verb, ApiVerb first_write, const ApiMenu& menu) {
   using enum ApiVerb;
   if (verb == kMaintain || verb == first_write) return true;
-  if (first_write == kOperation) return is_put_get_or_delete(verb) && menu.offer.model_has_map;
+  if (first_write == kOperation) return mixes_with_operations(verb, menu, true);
+  if (first_write == kCommitRecord) return verb == kCommitMany || verb == kRead;
   if (first_write == kEnqueue) return verb == kDequeue || verb == kLength;
   const ApiVerbRow& row = row_of(verb);
   if (!row.is_on_map() || !menu.contract.allows(verb)) return false;
@@ -120,7 +123,7 @@ class RaceWriter {
       if (method.verb == kOperation || row_of(method.verb).group == ApiGroup::kStoreRead) {
         add(method, 0);
       }
-      if (method.verb != kGet) continue;
+      if (method.verb != kGet && method.verb != kRead) continue;
       for (const Datum& key : arguments_.keys()) {
         add(method, 0).invocation.arguments = Datum::of_list({key});
       }

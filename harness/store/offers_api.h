@@ -33,9 +33,11 @@ class OffersApi {
   /// Errors: the adapter exited or hung, so that nothing is known of any call.
   [[nodiscard]] virtual Result<std::size_t> make_calls(std::span<ApiCall> calls) = 0;
 
-  /// Takes the user's model from `state` through `calls`, and returns a list of [next state,
-  /// expected result]. Errors: those of the model.
-  [[nodiscard]] virtual Result<Datum> step_model(double state, std::span<const ApiCall> calls) = 0;
+  /// Takes the user's model from `state` through `calls`, each with its list of `choices`, and
+  /// returns the steps of docs/spec/table-protocol.md. A reference goes on from its last state, or
+  /// begins anew at 0. Errors: those of the model.
+  [[nodiscard]] virtual Result<Datum> step_model(double state, std::span<const ApiCall> calls,
+                                                 const Datum& choices) = 0;
 
   /// The function and statement of the run's first exception, if the language has raised it and the
   /// adapter tells. Otherwise empty. Histories do not have it, since it changes with the source.

@@ -25,6 +25,7 @@ namespace args {
 template <class T>
 struct Kind {
   Datum kind{};
+  std::function<Datum(const ApiTable::Arguments&)> generate{};
 };
 template <class Key = std::string>
 Kind<Key> key() {
@@ -45,6 +46,20 @@ template <class T>
 Kind<std::conditional_t<std::is_pointer_v<T>, std::string, T>> one_of(
     std::initializer_list<T> choices) {
   return {typed_data::to_datum(choices)};
+}
+/// What the earlier call of another operation, or of the same, has returned.
+template <class T>
+Kind<T> result_of(const std::string& operation) {
+  return {Datum::of_object({{"result_of", operation}})};
+}
+/// `generate(seed, size)` returns the same value for the same two numbers, and a smaller one for a
+/// smaller size, which goes up to 100.
+template <class Function>
+Kind<std::invoke_result_t<Function, int, int>> generated(Function generate) {
+  return {"generated", [generate](const ApiTable::Arguments& given) {
+            return typed_data::to_datum(generate(typed_data::from_datum<int>(given.at(0)),
+                                                 typed_data::from_datum<int>(given.at(1))));
+          }};
 }
 
 }  // namespace args
@@ -142,6 +157,15 @@ class Verbs {
   CAUSALCHECK_VERB(ack, "ack", kVoid, Value)
   CAUSALCHECK_VERB(nack, "nack", kVoid, Value)
   CAUSALCHECK_VERB(length, "length", kData)
+  // Of a log. A commit may return the offset of its first record.
+  CAUSALCHECK_VERB(commit_record, "commit", kDataOrVoid, Key, Value)
+  CAUSALCHECK_VERB(commit_many, "commitMany", kDataOrVoid, Key, std::vector<Value>)
+  CAUSALCHECK_VERB(read, "read", kData, Key)
+  CAUSALCHECK_VERB(read_from, "readFrom", kData, Key, std::int64_t)
+  CAUSALCHECK_VERB(trim, "trim", kVoid, Key, std::int64_t)
+  CAUSALCHECK_VERB(truncate, "truncate", kVoid, Key, std::int64_t)
+  CAUSALCHECK_VERB(commit_offset, "commitOffset", kVoid, Key, std::int64_t)
+  CAUSALCHECK_VERB(committed_offset, "committedOffset", kData, Key)
   // These return the verbs of what they open.
   CAUSALCHECK_VERB(snapshot, "snapshot", kTable)
   CAUSALCHECK_VERB(iterate, "iterate", kTable, ScanRange<Key>)
@@ -213,6 +237,20 @@ class Verbs {
   Verbs& watch_prefix(Function function) {
     return set(table_.watches["watchPrefix"], function);
   }
+  /// Takes a topic, and a function that any thread may call with each of its records. Returns what
+  /// ends the subscription.
+  template <class Function>
+  Verbs& subscribe(Function function) {
+    table_.watches["subscribe"] = [store = store_, function](const std::string& topic,
+                                                             const ApiTable::Notify& notify,
+                                                             std::int64_t) mutable {
+      const std::function<void(const std::string&)> handler = [topic, notify](const auto& record) {
+        notify(WatchedChanges{{topic, record}});
+      };
+      return std::function<void()>(call(function, *store, topic, handler));
+    };
+    return *this;
+  }
   /// Takes the arguments of ApiTable::connect, and returns the verbs of one client.
   template <class Function>
   Verbs& connect(Function function) {
@@ -223,7 +261,23 @@ class Verbs {
   template <class Function, class... Types>
   Verbs& operation(const std::string& name, Function function, const args::Kind<Types>&... kinds) {
     table_.operations[name] = Datum::of_list({kinds.kind...});
+    int place = 0;
+    for (const auto& generate :
+         std::vector<decltype(args::Kind<int>::generate)>{kinds.generate...}) {
+      if (generate) table_.verbs["generate." + std::to_string(place) + '.' + name] = generate;
+      ++place;
+    }
     return add<Gives::kDataOrVoid, Types...>("operation", name, function);
+  }
+  /// Says that this operation changes nothing, so that runs call it after each recovery.
+  Verbs& read_only(const std::string& operation) {
+    table_.read_only.push_back(operation);
+    return *this;
+  }
+  /// Says that this operation returns an id, in which the store and its reference may differ.
+  Verbs& makes_id(const std::string& operation) {
+    table_.makes_ids.push_back(operation);
+    return *this;
   }
   /// `make` returns the same operations on a new, simple implementation.
   Verbs& reference(std::function<ApiTable()> make) {

@@ -98,8 +98,9 @@ class ClusterBackend : public Backend,
   [[nodiscard]] Result<std::size_t> make_calls(std::span<ApiCall> calls) override {
     return program_->api().make_calls(calls);
   }
-  [[nodiscard]] Result<Datum> step_model(double state, std::span<const ApiCall> calls) override {
-    return program_->api().step_model(state, calls);
+  [[nodiscard]] Result<Datum> step_model(double state, std::span<const ApiCall> calls,
+                                         const Datum& choices) override {
+    return program_->api().step_model(state, calls, choices);
   }
   [[nodiscard]] PointChannel* points() override {
     return program_ == nullptr ? nullptr : program_->api().points();

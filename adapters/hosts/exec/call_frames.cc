@@ -31,7 +31,7 @@ void write_api_call(JsonWriter& out, const Invocation& call, ClientId client, bo
 }
 
 ApiCall api_call_of(const Datum& call) {
-  std::optional<Invocation> made = invocation_of(call.at(1).text());
+  std::optional<Invocation> made = invocation_of(call.at(1).text(), call.at(4).is_number());
   if (!made) throw std::invalid_argument("there is no method " + call.at(1).json());
   made->arguments = call.at(3);
   made->on = call.at(4);

@@ -452,10 +452,12 @@ Result<void> ExecApi::run_network(const std::vector<NetworkStep>& steps, Network
   return {};
 }
 
-Result<Datum> ExecApi::step_model(double state, std::span<const ApiCall> calls) {
+Result<Datum> ExecApi::step_model(double state, std::span<const ApiCall> calls,
+                                  const Datum& choices) {
   const Result<ExecFrame> answer = channel_.ask(0, call_timeout_, [&](const ExecCall& id) {
     JsonWriter out = begin_request(id, "model");
     out.key("state").raw(Datum::of_number(state).json());
+    out.key("choices").datum(choices);
     out.key("calls").open('[');
     for (const ApiCall& call : calls)
       write_api_call(out, guard_->as_sent(call.invocation), call.client);

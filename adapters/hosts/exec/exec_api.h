@@ -27,7 +27,8 @@ class ExecApi final : public OffersApi {
   [[nodiscard]] const Datum& api_offer() const override { return offer_; }
   [[nodiscard]] const Datum& api_offer_of_run() const override;
   [[nodiscard]] Result<std::size_t> make_calls(std::span<ApiCall> calls) override;
-  [[nodiscard]] Result<Datum> step_model(double state, std::span<const ApiCall> calls) override;
+  [[nodiscard]] Result<Datum> step_model(double state, std::span<const ApiCall> calls,
+                                         const Datum& choices) override;
   [[nodiscard]] Result<void> run_network(const std::vector<NetworkStep>& steps,
                                          NetworkReport& report) override;
   [[nodiscard]] std::string first_thrown_at() const override {

@@ -64,6 +64,7 @@ std::optional<ExecRequest> table_request_of(const Datum& line, std::string_view 
   if (!line[list].is_list()) throw std::invalid_argument('"' + list + "\" has to be a list");
   request.stops = line["stop"].is_true();
   request.state = line["state"].number();
+  request.choices = line["choices"];
   request.network_steps = line["steps"];
   request.points = line["points"];
   request.is_packed = !packed.empty();

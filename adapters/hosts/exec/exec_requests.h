@@ -43,6 +43,7 @@ struct ExecRequest {
   std::optional<std::map<std::string, std::uint32_t>> options{};
   std::vector<ApiCall> calls{};
   double state = 0;
+  Datum choices{};  // of the model, for each of `calls`
   Datum network_steps{};
   Datum points{};  // a list of orders
   std::uint32_t network_seed = 0;

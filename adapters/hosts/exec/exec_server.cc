@@ -242,9 +242,10 @@ class Server {
     const std::uint64_t id = request.call.id;
     if (request.stops) std::raise(SIGTRAP);
     if (request.op == "model") {
-      return give(id, api_->step_model(request.state, calls), [id](const Datum& steps) {
-        return api_answer(id, Datum::of_object({{"steps", steps}}));
-      });
+      return give(id, api_->step_model(request.state, calls, request.choices),
+                  [id](const Datum& steps) {
+                    return api_answer(id, Datum::of_object({{"steps", steps}}));
+                  });
     }
     if (request.op == "network") {
       std::deque<Invocation> invocations;

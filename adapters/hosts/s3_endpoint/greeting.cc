@@ -35,6 +35,7 @@ Json harmless_call(const Json& offer) {
     const std::string name = text_of(method);
     const std::string verb = name.substr(0, name.find('.'));
     if (fits(verb, "get has")) return {"A", name, verb == "get" ? "v" : "b", Json::array({key})};
+    if (verb == "read") return {"A", name, "l", Json::array({key})};
     if (fits(verb, "size keys")) return {"A", name, verb == "size" ? "v" : "l", Json::array()};
   }
   return {};
@@ -118,7 +119,8 @@ class FirstContact {
     if (read.is_null()) {
       if (has_opened_here || is_guarded) return {};
       return "this machine cannot keep the clients from other hosts, and the table has none of the "
-             "verbs get, has, size and keys to show that it uses the S3 endpoint. So the function "
+             "verbs get, has, size, keys and read to show that it uses the S3 endpoint. So the "
+             "function "
              "that makes the table has to send one request, such as a read";
     }
     const std::uint64_t before = launcher_.requests_served();

@@ -2,6 +2,7 @@
 #include <memory>
 
 #include "checker/clocks/logs/history_clocks.h"
+#include "checker/model/as_operations.h"
 #include "harness/cli/commands/commands.h"
 #include "harness/cli/documents/commands.h"
 #include "harness/cli/options/judging_options.h"
@@ -41,7 +42,7 @@ ExitCode run_export(const ExportArguments& arguments) {
   }
   Attempt<HistoryFile> file = read_history(recorded_history(arguments.path));
   if (!file) return refuse(file.error().text);
-  History& history = file->history;
+  History history = model::with_operations(std::move(file->history));
   history.declared = apply(judging->settings, history.declared);
   const Attempt<std::string> text = exported(history, arguments.format);
   if (!text) return refuse(arguments.path + ": " + text.error().text);

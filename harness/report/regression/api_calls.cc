@@ -31,7 +31,10 @@ std::string_view obstacle_in(const ApiCall& call, const TableOffer& offer) {
   if (offer.contract.has_stable_results && is_defect(call.reply))
     return "a check of earlier results";
   if (call.was_repeated) return "a read that waits for a write";
-  if (opens_watch(verb)) return "a check of notifications";
+  if (gets_notifications(verb)) return "a check of notifications";
+  if (call.invocation.uses_results() || verb == ApiVerb::kGenerate)
+    return "the results of earlier calls";
+  if (row_of(verb).is_on_log()) return "an account of every record";
   if (verb == ApiVerb::kDrain || (verb == ApiVerb::kDequeue && offer.has_acks)) {
     return "an account of every message";
   }

@@ -156,6 +156,15 @@ const Invocation& NetworkDriver::with_node(const Invocation& call) {
   return made;
 }
 
+const Invocation* NetworkDriver::with_results(const Invocation& call) {
+  if (!call.uses_results()) return &call;
+  std::optional<Invocation> sent = flush() ? results_.resolved(call) : std::nullopt;
+  if (!sent) return nullptr;
+  const Invocation* const kept = &renumbered_.emplace_back(*std::move(sent));
+  recorded_as_.emplace(kept, call);
+  return kept;
+}
+
 void NetworkDriver::set_sync_time(std::uint32_t node, std::int64_t ms) {
   add({.kind = StepOf::kDisk, .node = node, .ms = std::clamp<std::int64_t>(ms, 1, kSyncMsMax)});
   slow_disks_ = ms > 1 ? slow_disks_ | 1U << node : slow_disks_ & ~(1U << node);
@@ -269,19 +278,21 @@ void NetworkDriver::start(std::uint32_t node) {
 void NetworkDriver::call(const Invocation& call, ClientId client, std::int64_t patience_ms,
                          bool tries_once) {
   await(client, kCallPatienceMs);
+  const Invocation* const sent = with_results(call);
+  if (sent == nullptr) return;
   const bool reconnects = call.verb == ApiVerb::kReconnect;
   const ClientId at_home =
       reconnects ? client_index(call.arguments.at(0).text()).value_or(0) : client;
   // A handle stays with the node that has made it.
   const bool moves_on = contract_.is_linearizable && !tries_once && !reconnects &&
-                        call.handle == 0 && !call.on.is_number();
+                        !call.keeps_handle() && !call.on.is_number();
   if (last_call_.size() <= client) last_call_.resize(client + 1);
   last_call_[client] = calls_++;
   add({.kind = StepOf::kCall,
        .node = at_home % nodes_,
        .count = moves_on ? nodes_ : 1,
        .client = client,
-       .call = contract_.takes_node(call) ? &with_node(call) : &with_new_element(call)});
+       .call = contract_.takes_node(call) ? &with_node(call) : &with_new_element(*sent)});
   await(client, patience_ms);
 }
 
@@ -399,6 +410,7 @@ void NetworkDriver::take_steps() {
       call.end = position_at(ended->at);
       call.node = ended->node % nodes_;
       if (offer_.has_revisions) take_revisions(call);
+      results_.note(call);
       open_.erase(call.client);
     }
   };
@@ -418,11 +430,13 @@ void NetworkDriver::begin_call(const NetworkStep& step, const NetworkMoment& at)
   give_up(step.client, at);
   open_[step.client] = static_cast<std::uint32_t>(places_.size());
   places_.push_back(history_.api_calls.size());
-  history_.api_calls.push_back({.invocation = *step.call,
-                                .reply = {.called_ms = static_cast<double>(at.ms)},
-                                .client = step.client,
-                                .start = position_at(at),
-                                .node = step.node});
+  const auto recorded = recorded_as_.find(step.call);
+  history_.api_calls.push_back(
+      {.invocation = recorded == recorded_as_.end() ? *step.call : recorded->second,
+       .reply = {.called_ms = static_cast<double>(at.ms)},
+       .client = step.client,
+       .start = position_at(at),
+       .node = step.node});
 }
 
 void NetworkDriver::give_up(ClientId client, const NetworkMoment& at) {

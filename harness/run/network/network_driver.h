@@ -15,6 +15,7 @@
 #include "harness/store/network_steps.h"
 #include "harness/store/offers_api.h"
 #include "harness/workload/plan/call_script.h"
+#include "harness/workload/table/earlier_results.h"
 
 namespace causalcheck {
 
@@ -95,6 +96,8 @@ class NetworkDriver {
   void idle_within(std::int64_t ms, Position events);
   const Invocation& with_new_element(const Invocation& call);
   const Invocation& with_node(const Invocation& call);
+  /// Null if the call cannot be made, since a result that it takes is missing.
+  const Invocation* with_results(const Invocation& call);
   void change_links(const NetworkChange& change);
   void change_node(const NetworkChange& change, std::uint32_t node);
   void set_sync_time(std::uint32_t node, std::int64_t ms);
@@ -130,7 +133,8 @@ class NetworkDriver {
   std::vector<std::optional<std::uint32_t>> last_call_{};  // by client, while it may be open
   std::set<Datum> elements_{};                             // of a set that only grows
   std::deque<Invocation> renumbered_{};
-  std::deque<Datum> lists_{};  // of `steps_`
+  std::map<const Invocation*, Invocation> recorded_as_{};  // of those that have earlier results
+  std::deque<Datum> lists_{};                              // of `steps_`
   std::vector<std::string> armed_names_{};
   bool is_armed_ = false;
   bool waits_for_crash_ = false;
@@ -143,6 +147,7 @@ class NetworkDriver {
 
   // What has been reported.
   NetworkReport report_{};
+  EarlierResults results_{};
   std::vector<std::size_t> places_{};  // by call: its place in the history, while it is open
   std::map<ClientId, std::uint32_t> open_{};
   std::map<Position, std::pair<std::uint32_t, std::uint32_t>> ends_of_sends_{};

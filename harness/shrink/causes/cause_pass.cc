@@ -23,12 +23,17 @@
 namespace causalcheck {
 namespace {
 
+bool has_other_model(const ScriptEntry& entry) {
+  const ApiVerb verb = entry.invocation.verb;
+  return row_of(verb).is_of_queue_or_log() || verb == ApiVerb::kOperation;
+}
+
 /// If gets show the failure too, the state was wrong already, and the last call is not to blame.
 /// They read its key, or all keys if it has not just one.
 std::vector<CallScript> with_gets_for_last_call(const CallScript& script) {
   ScriptEntry last = script.back();
   const ApiVerbRow& row = row_of(last.invocation.verb);
-  if (row.reach == ApiReach::kQueue || last.invocation.verb == ApiVerb::kOperation) return {};
+  if (std::ranges::any_of(script, has_other_model)) return {};
   std::set<Datum> keys;
   for (const ScriptEntry& entry : row.reach == ApiReach::kKey ? CallScript{last} : script) {
     const ApiVerbRow& other = row_of(entry.invocation.verb);

@@ -56,6 +56,8 @@ bool relies_on_difference(const Invocation& call, const TableOffer& was, const T
     case ApiVerb::kOperation:
       return was.operations[call.way] != now.operations[call.way] ||
              !was.contract.has_types_of(now.contract);
+    case ApiVerb::kTruncate:
+      return differs(&ContractTerms::needs_sync);
     case ApiVerb::kIncrement:
     case ApiVerb::kAppend:
       return differs(&ContractTerms::values);

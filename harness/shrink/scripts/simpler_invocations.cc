@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cmath>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -19,8 +21,8 @@ Invocation with_argument(Invocation call, std::size_t place, Datum argument) {
 }
 
 // Never an empty list, which a store may refuse.
-void add_shorter_lists(const Invocation& call, std::vector<Invocation>& all) {
-  const std::vector<Datum>& items = call.arguments.at(0).items();
+void add_shorter_lists(const Invocation& call, std::size_t place, std::vector<Invocation>& all) {
+  const std::vector<Datum>& items = call.arguments.at(place).items();
   for (std::size_t stride = items.size() / 2; stride > 0; stride /= 2) {
     // Small parts go only from the end, which finds the length that the failure needs.
     const bool is_small = items.size() / stride > 2 * kItemsTriedSingly;
@@ -29,9 +31,26 @@ void add_shorter_lists(const Invocation& call, std::vector<Invocation>& all) {
       std::vector<Datum> rest = items;
       const auto from = rest.begin() + static_cast<std::ptrdiff_t>(first);
       rest.erase(from, from + static_cast<std::ptrdiff_t>(std::min(stride, items.size() - first)));
-      all.push_back(with_argument(call, 0, Datum::of_list(std::move(rest))));
+      all.push_back(with_argument(call, place, Datum::of_list(std::move(rest))));
     }
   }
+}
+
+/// Smaller sizes, the smallest first. What fails at one size may need another seed at the next.
+std::vector<Invocation> smaller_generations(const Invocation& call) {
+  constexpr int kSeedsTried = 8;
+  const Datum& seed = call.arguments.at(0);
+  const auto size = static_cast<int>(call.arguments.at(1).number());
+  std::vector<Invocation> all;
+  for (int smaller = 0; smaller < size; smaller += 1 + smaller / 2) {
+    const Invocation sized = with_argument(call, 1, Datum::of_number(smaller));
+    all.push_back(sized);
+    for (int other = 0; other < kSeedsTried; ++other) {
+      if (other != seed.number()) all.push_back(with_argument(sized, 0, Datum::of_number(other)));
+    }
+  }
+  if (size > 0) all.push_back(with_argument(call, 1, Datum::of_number(size - 1)));
+  return all;
 }
 
 }  // namespace
@@ -39,8 +58,9 @@ void add_shorter_lists(const Invocation& call, std::vector<Invocation>& all) {
 std::vector<Invocation> smaller_invocations(const Invocation& call) {
   const ApiVerbRow& row = row_of(call.verb);
   std::vector<Invocation> all;
+  if (call.verb == ApiVerb::kCommitMany) add_shorter_lists(call, 1, all);
   if (row.argument_count() != 1 || row.takes(ApiArgument::kValue)) return all;
-  add_shorter_lists(call, all);
+  add_shorter_lists(call, 0, all);
   const Datum& range = call.arguments.at(0);
   for (const auto& [name, value] : range.members()) {
     all.push_back(with_argument(call, 0, range.with(name, {})));
@@ -52,6 +72,18 @@ std::vector<Invocation> plainer_invocations(const Invocation& call) {
   std::vector<Invocation> all;
   const ApiVerbRow& row = row_of(call.verb);
   const Datum& item = call.arguments.at(0).at(0);
+  if (call.verb == ApiVerb::kGenerate) return smaller_generations(call);
+  if (call.verb == ApiVerb::kReadFrom)
+    return {{ApiVerb::kRead, {}, Datum::of_list({call.arguments.at(0)})}};
+  if (const Datum& records = call.arguments.at(1);
+      call.verb == ApiVerb::kCommitMany && records.items().size() == 1) {
+    return {{ApiVerb::kCommitRecord,
+             {},
+             Datum::of_list({call.arguments.at(0), records.at(0)}),
+             {},
+             call.handle}};
+  }
+  if (row.is_on_log()) return all;
   // The bare verb is the store's first way of it.
   if (row.takes_key_and_value() && call.verb != ApiVerb::kPut) {
     all.push_back(
@@ -86,6 +118,7 @@ std::vector<Invocation> as_plain_calls(const Invocation& call) {
   const auto add = [&](ApiVerb verb, std::vector<Datum> arguments) {
     calls.push_back({verb, {}, Datum::of_list(std::move(arguments)), call.on});
   };
+  if (row.is_on_log() || call.verb == ApiVerb::kGenerate) return {call};
   const Datum& first = call.arguments.at(0);
   if (row.takes_key_and_value()) add(ApiVerb::kPut, {first, call.arguments.at(1)});
   if (row.takes_only_key() && row.writes) add(ApiVerb::kDelete, {first});
@@ -145,9 +178,19 @@ CallScript with_first_handles(CallScript script) {
   const auto number_of = [&numbers](double old) {
     return numbers.try_emplace(old, static_cast<std::uint32_t>(numbers.size() + 1)).first->second;
   };
+  std::set<std::uint32_t> taken;  // by a later call
+  for (const ScriptEntry& entry : script) {
+    for (const Datum& argument : entry.invocation.arguments.items())
+      taken.insert(handle_behind(argument).value_or(0));
+  }
   for (ScriptEntry& entry : script) {
     Invocation& call = entry.invocation;
     if (call.on.is_number()) call.on = Datum::of_number(number_of(call.on.number()));
+    for (std::size_t i = 0; i < call.arguments.items().size(); ++i) {
+      if (const std::optional<std::uint32_t> handle = handle_behind(call.arguments.at(i)))
+        call = with_argument(call, i, result_of_handle(number_of(*handle)));
+    }
+    if (!call.keeps_handle() && !taken.contains(call.handle)) call.handle = 0;
     if (call.handle != 0) call.handle = number_of(call.handle);
   }
   return script;

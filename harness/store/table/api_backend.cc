@@ -20,6 +20,7 @@
 #include "harness/store/s3_client.h"
 #include "harness/store/table/open_store.h"
 #include "harness/store/table/plain_store.h"
+#include "harness/store/table/reference_model.h"
 #include "harness/store/table/user_code.h"
 #include "harness/support/files/store_lock.h"
 #include "harness/workload/table/foreign_data.h"
@@ -137,7 +138,6 @@ class ApiBackend : public Backend, public OffersApi, public PrefixesKeys, public
 
   [[nodiscard]] Result<void> reset(const RunInfo& run) override {
     end_run();
-    states_.assign(1, {});
     if (run.api_options && guard_) {
       const auto open_new = [&](const std::string&) { return open_store(run).offer(); };
       Result<void> opened = guard_->open_store(run, open_new, send_);
@@ -192,30 +192,16 @@ class ApiBackend : public Backend, public OffersApi, public PrefixesKeys, public
     return {};
   }
 
-  // A state is the list of the calls that lead to it.
-  [[nodiscard]] Result<Datum> step_model(double state, std::span<const ApiCall> calls) override {
+  [[nodiscard]] Result<Datum> step_model(double state, std::span<const ApiCall> calls,
+                                         const Datum& choices) override {
     if (!store_) return not_open();
     if (!store_->table().reference)
       return Error(ErrorCode::kRejected, "the table has no reference");
-    const ApiTable model = store_->table().reference();
-    const auto apply = [&](const Invocation& call) {
-      const auto* const function = function_for(model.verbs, call);
-      if (function == nullptr) throw AdapterMisuse("the reference has no " + call.method());
-      return store_->apply(*function, call.arguments);
-    };
-    auto at = static_cast<std::size_t>(state);
-    std::vector<std::size_t> path;
-    for (std::size_t step = at; step != 0; step = states_[step].first) path.push_back(step);
-    std::for_each(path.rbegin(), path.rend(),
-                  [&](std::size_t step) { apply(states_[step].second); });
-    std::vector<Datum> steps;
-    for (const ApiCall& call : calls) {
-      const Invocation sent = guard_ ? guard_->as_sent(call.invocation) : call.invocation;
-      states_.emplace_back(std::exchange(at, states_.size()), sent);
-      steps.push_back(Datum::of_list({Datum::of_number(static_cast<double>(at)), apply(sent)}));
-    }
-    const Datum all = Datum::of_list(std::move(steps));
-    return guard_ ? guard_->as_recorded(all) : all;
+    std::vector<Invocation> sent;
+    for (const ApiCall& call : calls)
+      sent.push_back(guard_ ? guard_->as_sent(call.invocation) : call.invocation);
+    const Datum steps = reference_.steps(*store_, state == 0, sent, choices);
+    return guard_ ? guard_->as_recorded(steps) : steps;
   }
 
  private:
@@ -243,6 +229,7 @@ class ApiBackend : public Backend, public OffersApi, public PrefixesKeys, public
     channel_.post(kDisarmOrder);
     points_->disarm();
     if (guard_ && store_ && !plain_) static_cast<void>(guard_->remove_keys(send_));
+    reference_.close();
     plain_.reset();
     store_.reset();
   }
@@ -306,8 +293,7 @@ class ApiBackend : public Backend, public OffersApi, public PrefixesKeys, public
   const std::shared_ptr<StorePoints> points_ = StorePoints::make();
   std::unique_ptr<OpenApiStore> store_{};
   std::unique_ptr<KeyValueBackend> plain_{};  // in a run without the whole API
-  /// Of the model: the state before each one, and the call that leads from there.
-  std::vector<std::pair<std::size_t, Invocation>> states_{};
+  ReferenceModel reference_{};
 };
 
 class ApiBackendWithLogs final : public ApiBackend, public OwnsServers {

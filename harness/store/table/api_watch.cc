@@ -66,7 +66,8 @@ ApiWatch::ApiWatch(Invocation opening, const ContractTerms& contract, std::strin
 
 Result<ApiReply> ApiWatch::call(const Invocation& call, const WatchSource& source) {
   const std::lock_guard lock(mutex_);
-  const bool starts = opens_watch(call.verb) || (call.verb == ApiVerb::kResume && revision_ != 0);
+  const bool starts =
+      gets_notifications(call.verb) || (call.verb == ApiVerb::kResume && revision_ != 0);
   if (starts || call.verb == ApiVerb::kClose) {
     close(source);
     if (!starts) return ApiReply{ApiReply::Status::kOk};

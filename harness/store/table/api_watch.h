@@ -48,6 +48,7 @@ class ApiWatch {
 
   /// Takes the call that opens it, and the calls on its handle. Errors: those of `source`.
   [[nodiscard]] Result<ApiReply> call(const Invocation& call, const WatchSource& source);
+  [[nodiscard]] bool is_subscription() const { return opening_.verb == ApiVerb::kSubscribe; }
 
  private:
   void collect(WatchStream& stream, const WatchSource& source);

@@ -13,6 +13,7 @@
 #include "harness/store/s3_client.h"
 #include "harness/store/table/burst_threads.h"
 #include "harness/store/table/plain_store.h"
+#include "harness/store/table/reference_model.h"
 #include "harness/store/table/user_code.h"
 #include "harness/support/current_exception.h"
 #include "harness/workload/table/arguments.h"
@@ -38,7 +39,8 @@ std::vector<std::string> names_in_order(const std::map<std::string, Function>& a
 std::vector<Datum> methods_listed_by(const ApiTable& table) {
   std::vector<Datum> verbs;
   for (const std::string& name : names_in_order(table.verbs, table.order)) {
-    if (!name.starts_with("operation.") && name != "close") verbs.emplace_back(name);
+    if (!name.starts_with("operation.") && !name.starts_with("generate.") && name != "close")
+      verbs.emplace_back(name);
   }
   for (const std::string& name : names_in_order(table.opens, table.order)) {
     if (name != "namespace") verbs.emplace_back(name);
@@ -142,8 +144,10 @@ Datum OpenApiStore::offer() const {
                                 .with("network", set));
   }
   const bool connects = table_->connect != nullptr;
-  const ApiTable model = table_->reference ? table_->reference() : ApiTable{};
-  const Datum offer = Datum::of_object({
+  const auto list_of = [](const std::vector<std::string>& names) {
+    return names.empty() ? Datum() : Datum::of_list({names.begin(), names.end()});
+  };
+  Datum offer = Datum::of_object({
       {"acks", Datum::of_boolean(table_->verbs.contains("ack"))},
       {"announced_points", announced_points()},
       {"bursts", Datum::of_boolean(true)},
@@ -153,7 +157,6 @@ Datum OpenApiStore::offer() const {
       {"connects", Datum::of_boolean(connects)},
       {"contract", table_->contract},
       {"disposable", Datum::of_boolean(table_->disposable)},
-      {"model_has_map", Datum::of_boolean(model.verbs.contains("put"))},
       {"namespaces", Datum::of_boolean(table_->opens.contains("namespace"))},
       {"nests", Datum::of_boolean(true)},
       {"operations", Datum::of_object({table_->operations.begin(), table_->operations.end()})},
@@ -166,6 +169,9 @@ Datum OpenApiStore::offer() const {
       {"tokens", connects ? Datum::of_boolean(true) : Datum()},
       {"verbs", Datum::of_list(methods_listed_by(*table_))},
   });
+  if (table_->reference) offer = offer.with("model_verbs", ReferenceModel().open(*table_));
+  offer = offer.with("read_only", list_of(table_->read_only))
+              .with("makes_ids", list_of(table_->makes_ids));
   const bool is_queue = function_for(table_->verbs, {ApiVerb::kDequeue}) != nullptr;
   return is_queue ? offer.with("drains", Datum::of_boolean(false)) : offer;
 }
@@ -249,7 +255,7 @@ std::optional<Datum> OpenApiStore::perform(const Invocation& call, ClientId clie
   }
   if (call.verb == ApiVerb::kReconnect)
     return reconnect(client_label(client), call.arguments.at(0).text());
-  if (opens_watch(call.verb)) {
+  if (gets_notifications(call.verb)) {
     if (function_for(table_of({}, client)->watches, call) == nullptr) return std::nullopt;
     const auto watch = std::make_shared<ApiWatch>(call, ContractTerms(table_->contract));
     std::optional<Datum> result = on_watch(*watch, call, client);
@@ -422,7 +428,11 @@ std::optional<Datum> OpenApiStore::on_watch(ApiWatch& watch, const Invocation& c
   };
   const auto get = [&](const Datum& key) -> Result<Datum> {
     try {
-      return on_table(*table, {ApiVerb::kGet, {}, Datum::of_list({key})}).value_or(Datum());
+      const ApiVerb verb = watch.is_subscription() ? ApiVerb::kRead : ApiVerb::kGet;
+      const Datum found = on_table(*table, {verb, {}, Datum::of_list({key})}).value_or(Datum());
+      if (!watch.is_subscription()) return found;
+      const Datum& last = found.at(found.items().size() - 1);
+      return last.is_list() ? last.at(1) : last;
     } catch (...) {
       return Error(ErrorCode::kConnectionLost, text_of_current_exception());
     }

@@ -64,7 +64,7 @@ class WatchApi final : public OffersApi {
   [[nodiscard]] Result<std::size_t> make_calls(std::span<ApiCall>) override {
     return Error(ErrorCode::kRejected, "it takes calls only through sessions");
   }
-  [[nodiscard]] Result<Datum> step_model(double, std::span<const ApiCall>) override {
+  [[nodiscard]] Result<Datum> step_model(double, std::span<const ApiCall>, const Datum&) override {
     return Error(ErrorCode::kRejected, "it has no operations of its own");
   }
 

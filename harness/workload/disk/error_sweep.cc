@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <span>
 #include <utility>
 
 #include "harness/workload/plan/shape_draws.h"
@@ -21,12 +22,11 @@ ScriptEntry restart_in(FilePhase phase) {
           .draws = draws_to_aim({phase})};
 }
 
-CallScript reads_of_map(const ImageScript& script) {
+CallScript reads_of_data(const ImageScript& script) {
   CallScript reads(script.reads.begin(),
                    script.reads.end() - static_cast<std::ptrdiff_t>(script.strict_reads()));
-  std::erase_if(reads, [](const ScriptEntry& read) {
-    return !row_of(read.invocation.verb).only_reads_map();
-  });
+  std::erase_if(reads,
+                [](const ScriptEntry& read) { return !row_of(read.invocation.verb).only_reads(); });
   return reads;
 }
 
@@ -51,7 +51,7 @@ CallScript ErrorSweep::begin(ImageScript script, std::uint64_t seed, bool loses_
   add_sync();
   add_restart(FilePhase::kRecovery);
   // Many engines open their files at the first read.
-  survey_.append_range(reads_of_map(script_));
+  survey_.append_range(reads_of_data(script_));
   if (script_.later_write) survey_.push_back(*script_.later_write);
   add_sync();
   add_restart(FilePhase::kOpen);
@@ -127,6 +127,11 @@ CallScript ErrorSweep::with_error(const Occurrence& at, const SiteLedger::Turn& 
   const bool is_first_error = turn.is_plain && turn.tries <= 1;
   while (!is_first_error && entry.draws.size() < kDrawsOfAnError)
     entry.draws.push_back(draws.below(1U << 20U));
+  // The error may undo a record, whose offset could then point into another one.
+  for (ScriptEntry& later : std::span(script).subspan(at.entry + 1)) {
+    if (row_of(later.invocation.verb).takes(ApiArgument::kOffset))
+      later.invocation = {ApiVerb::kRead, {}, Datum::of_list({later.invocation.arguments.at(0)})};
+  }
   // Later writes can hide a loss, and they can cause one.
   const std::size_t calls_end = 1 + script_.calls.size();
   if (at.entry < calls_end && draws.one_in(2)) {
@@ -141,7 +146,7 @@ CallScript ErrorSweep::with_error(const Occurrence& at, const SiteLedger::Turn& 
   if (is_first_error && at.aim.phase == FilePhase::kCall && !next->invocation.on.is_number()) {
     script[at.entry].draws.append_range(kStaysOpen);
     script.insert_range(script.insert(next, restart_in(FilePhase::kRecovery)),
-                        reads_of_map(script_));
+                        reads_of_data(script_));
   }
   if (at.aim.phase != FilePhase::kFirstOpen) script.erase(script.begin());  // it saves a process
   if (loses_power_ && draws.one_in(2))

@@ -126,7 +126,7 @@ std::vector<bool> places_to_end(const CallScript& script) {
   std::size_t writes_end = 0;
   model::TransactionRule transaction(true);
   for (const ScriptEntry& entry : std::span(script).first(settle_in(script))) {
-    if (entry.start != 0 || row_of(entry.invocation.verb).reach == ApiReach::kQueue) return {};
+    if (entry.start != 0 || row_of(entry.invocation.verb).is_of_queue_or_log()) return {};
     places.push_back(!places.empty() && !transaction.is_open());
     if (entry.writes() || transaction.is_open()) writes_end = places.size();
     if (entry.is(Verb::kInvoke)) static_cast<void>(transaction.admits(entry.invocation));

@@ -6,7 +6,7 @@
 
 #include "checker/judge/model_report.h"
 #include "checker/model/model.h"
-#include "harness/run/api_run.h"
+#include "harness/run/model_steps.h"
 #include "harness/workload/table/plain_calls.h"
 
 namespace causalcheck {

@@ -20,6 +20,7 @@ namespace {
 constexpr std::size_t kKeysOfAnImageMax = 96;
 constexpr std::size_t kValueBytesOfARunMax = 8'000'000;
 constexpr std::size_t kOperationsOfAnImage = 6;
+constexpr std::size_t kLinkedCallsMax = 40;
 constexpr std::size_t kValueOfLaterWrite = 999'999;
 
 ScriptEntry entry_calling(Invocation call) {
@@ -105,7 +106,19 @@ void add_reads_around_expiry(const ApiMenu& menu, ShapeDraws& draws, ImageScript
   }
 }
 
-// Nothing says which of the user's operations only read, so the last few serve as reads.
+void add_reads_of_log(const CallScript& drawn, const ApiMenu& menu, ImageScript& script) {
+  const std::size_t settle = settle_in(drawn);
+  for (const ScriptEntry& entry : std::span(drawn).subspan(settle)) {
+    if (entry.client == "A") script.reads.push_back(entry_calling(entry.invocation));
+  }
+  if (script.reads.size() < 2) return;
+  Invocation commit = first_way_of(menu, ApiVerb::kCommitRecord);
+  commit.arguments = Datum::of_list({script.reads.back().invocation.arguments.at(0),
+                                     plain_value(menu.contract.values, kValueOfLaterWrite)});
+  script.later_write = entry_calling(std::move(commit));
+}
+
+// Unless the table says which of its operations only read, the last few serve as reads.
 void take_last_operations(ImageScript& script) {
   const auto count = std::min(kOperationsOfAnImage, script.calls.size() / 2);
   const auto first = script.calls.end() - static_cast<std::ptrdiff_t>(count);
@@ -167,7 +180,7 @@ CallScript ImageScript::reread_after(const ImageCase& fault) const {
   CallScript more;
   for (ScriptEntry read : std::span(reads).first(reads.size() - strict_reads())) {
     read.kind = ScriptEntry::Kind::kCall;  // those of a plain script are final reads
-    if (row_of(raised(read).verb).only_reads_map()) more.push_back(std::move(read));
+    if (row_of(raised(read).verb).only_reads()) more.push_back(std::move(read));
   }
   more.push_back({.kind = ScriptEntry::Kind::kFault, .faults = {{FaultKind::kPowerLoss}}});
   script.insert(script.end() - std::ssize(reads), more.begin(), more.end());
@@ -200,7 +213,8 @@ void lengthen_values(const Pools& pools, ShapeDraws& draws, CallScript& script) 
     return place->second = value.is_text() ? Datum(text) : Datum::of_object({{"$bytes", text}});
   };
   for (ScriptEntry& entry : script) {
-    if (!entry.is(Verb::kInvoke) || !row_of(entry.invocation.verb).names_keys()) continue;
+    const ApiVerbRow& row = row_of(entry.invocation.verb);
+    if (!entry.is(Verb::kInvoke) || !(row.names_keys() || row.is_on_log())) continue;
     entry.invocation = with_values(entry.invocation, lengthened);
   }
 }
@@ -219,15 +233,29 @@ ImageScript image_script_of(const CallScript& drawn, const ApiMenu& menu, std::s
                             ShapeDraws& draws) {
   ImageScript script;
   const bool has_operations = calls_verb(drawn, ApiVerb::kOperation);
-  for (const ScriptEntry& entry : std::span(drawn).first(settle_in(drawn))) {
-    const ApiVerb verb = entry.invocation.verb;
-    if (may_change_files(verb) || (has_operations && verb == ApiVerb::kGet)) {
-      script.calls.push_back(entry_calling(entry.invocation));
-    }
+  std::span calls = std::span(drawn).first(settle_in(drawn));
+  const auto only_reads = [&](const Invocation& call) {
+    return row_of(call.verb).reach != ApiReach::kNothing && !menu.offer.changes_data(call);
+  };
+  for (; has_operations && !calls.empty() && only_reads(calls.back().invocation);
+       calls = calls.first(calls.size() - 1))
+    script.reads.insert(script.reads.begin(), entry_calling(calls.back().invocation));
+  for (const ScriptEntry& entry : calls) {
+    const Invocation& call = entry.invocation;
+    const bool gives_result = call.handle != 0 && !call.keeps_handle();
+    if (gives_result || (may_change_files(call.verb) && !only_reads(call)))
+      script.calls.push_back(entry_calling(call));
   }
+  // A later call may take the result of any earlier one.
+  const bool has_links =
+      std::ranges::any_of(drawn, &Invocation::uses_results, &ScriptEntry::invocation);
+  if (has_links) length = std::max(length, kLinkedCallsMax);
   script.calls = last_calls(std::move(script.calls), length);
   if (has_operations) {
-    take_last_operations(script);
+    if (script.reads.empty()) take_last_operations(script);
+  } else if (calls_verb(drawn, ApiVerb::kRead)) {
+    lengthen_values(menu.pools, draws, script.calls);
+    add_reads_of_log(drawn, menu, script);
   } else if (calls_verb(drawn, ApiVerb::kDrain)) {
     script.reads.push_back(entry_calling({ApiVerb::kDrain}));
   } else {
@@ -240,7 +268,7 @@ ImageScript image_script_of(const CallScript& drawn, const ApiMenu& menu, std::s
 
 void add_witnesses(const ApiMenu& menu, ImageScript& script) {
   constexpr std::size_t kWitnesses = 24;
-  if (!script.later_write || menu.contract.capacity ||
+  if (!calls_verb(script.reads, ApiVerb::kGet) || !script.later_write || menu.contract.capacity ||
       menu.pools.keys_max < script.calls.size() + kWitnesses)
     return;
   for (std::size_t i = 0; i < kWitnesses; ++i) {

@@ -276,13 +276,14 @@ void read_scripted_call(JsonMembers<>& in, ScriptEntry& entry) {
 }  // namespace
 
 Invocation read_invocation(JsonMembers<>& in, const std::string& member) {
-  std::optional<Invocation> call = invocation_of(in[member].text());
+  const Datum on = datum_of(in["on"].parsed());
+  std::optional<Invocation> call = invocation_of(in[member].text(), on.is_number());
   if (!call) {
     in[member].refuse("a verb of docs/reference/tables.md, such as get or get.WAY");
     return {};
   }
   if (in["args"]) call->arguments = datum_of(in["args"].parsed());
-  call->on = datum_of(in["on"].parsed());
+  call->on = on;
   in["handle"].read(call->handle);
   return *std::move(call);
 }

@@ -56,7 +56,8 @@ std::vector<Invocation> run_listing(TrialScript& script) {
   for (const ApiCall& call : history->api_calls) {
     if (call.invocation.way != kListWays) continue;
     for (const Datum& name : call.reply.result.items())
-      if (auto method = invocation_of(name.text())) methods.push_back(*std::move(method));
+      if (auto method = invocation_of(name.text(), call.invocation.on.is_number()))
+        methods.push_back(*std::move(method));
   }
   return methods;
 }

@@ -23,11 +23,14 @@
 #include "harness/workload/table/handle_draws.h"
 #include "harness/workload/table/kill_draws.h"
 #include "harness/workload/table/life_draws.h"
+#include "harness/workload/table/log_draws.h"
 #include "harness/workload/table/maelstrom_draws.h"
 #include "harness/workload/table/method_draws.h"
 #include "harness/workload/table/network/delivery_reads.h"
 #include "harness/workload/table/network/network_draws.h"
 #include "harness/workload/table/network/node_draws.h"
+#include "harness/workload/table/operation_draws.h"
+#include "harness/workload/table/result_links.h"
 #include "harness/workload/table/scale_draws.h"
 #include "harness/workload/table/small_draws.h"
 #include "harness/workload/table/tour_draws.h"
@@ -42,6 +45,7 @@ constexpr std::size_t kCallsOfALongFault = 100;
 // Under faults each call is a request of its own, and may wait for a disk.
 constexpr std::size_t kKeysUnderFaultsMax = 600;
 constexpr std::size_t kQueueCallsMax = 1000;
+constexpr std::size_t kLogCallsMax = 400;  // a read returns all records
 constexpr std::size_t kTargetedCalls = 40;
 constexpr std::uint32_t kTargetedKeys = 8;
 constexpr std::size_t kKeysOfARangeDelete = 160;
@@ -75,6 +79,7 @@ class ApiScriptMaker {
       make_targeted_run(*plan_.turn);
     }
     if (plan_.script.empty()) make_run();
+    link_results(menu_, draws_, plan_.script);
     faults_.finish();
     add_calls_of_cluster(parts(), options_);
     aim_kills(parts(), options_.long_faults);
@@ -141,6 +146,8 @@ class ApiScriptMaker {
         return make_map_run();
       case kQueue:
         return make_queue_run();
+      case kLog:
+        return make_log_run();
       case kOperations:
         return make_own_run();
       case kTransactions:
@@ -148,7 +155,7 @@ class ApiScriptMaker {
       case kWatches:
         return make_watch_run();
       case kChains:
-        return make_chain_run();
+        return can(kMap) ? make_chain_run() : make_log_chain_run();
       case kEffects:
         return make_effect_run(add_effect_probes);
       case kSet:
@@ -283,6 +290,8 @@ class ApiScriptMaker {
     } else if (menu_has(menu_, ApiVerb::kEnqueue) && kind_ != kOperationTour) {
       tour.add_queue();
       add_drain();
+    } else if (can(kLog) && kind_ != kOperationTour) {
+      make_log_run();
     } else if (menu_has(menu_, ApiVerb::kOperation)) {
       // An operation may have a precondition that only some orders meet.
       layout_.length = 4 * (turn + 1) * menu_.methods.size();
@@ -365,7 +374,7 @@ class ApiScriptMaker {
     choose_methods([&](ApiVerb verb) {
       if (verb == ApiVerb::kIncrement || verb == ApiVerb::kOperation) return false;
       if (verb == ApiVerb::kBegin && layout_.spaces.size() > 1) return false;
-      return arguments_.suit(verb) && row_of(verb).reach != ApiReach::kQueue &&
+      return arguments_.suit(verb) && !row_of(verb).is_of_queue_or_log() &&
              (expires || !needs_clock(verb));
     });
     for (const Invocation& method : menu_.methods) {
@@ -482,6 +491,20 @@ class ApiScriptMaker {
     calls_.add_call({ApiVerb::kDrain}, "A");
   }
 
+  void make_log_run() {
+    layout_.overlaps = can_overlap() && draws_races();
+    layout_.has_several_clients = has_replicas() || draws_.one_in(2);
+    layout_.length =
+        kind_ == KindOfRun::kLife ? kLogCallsMax : std::min(layout_.length, kLogCallsMax);
+    add_log_calls(parts(), variety_, layout_);
+    add_final_log_reads(parts(), has_replicas() ? readers() : 1);
+  }
+
+  void make_log_chain_run() {
+    add_log_chains(parts(), std::min(layout_.length, kLogCallsMax));
+    add_final_log_reads(parts(), has_replicas() ? readers() : 1);
+  }
+
   void make_own_run() {
     const bool is_weak = menu_.contract.has_weak_operations();
     layout_.overlaps =
@@ -491,7 +514,9 @@ class ApiScriptMaker {
     const bool is_searched =
         layout_.overlaps || !faults_.is_calm() || has_views || host_.may_leave_calls_open;
     layout_.length = std::min<std::size_t>(layout_.length, is_searched ? 40 : 200);
-    if (is_searched && menu_.offer.has_reference) {
+    // Reads soon tell what a fault has left, so that the states of a reference stay few.
+    const bool has_many_states = layout_.overlaps || menu_.offer.read_only.is_null();
+    if (is_searched && menu_.offer.has_reference && has_many_states) {
       layout_.length = std::min(layout_.length, kSearchedCallsMax);
     }
     // Each call that never finishes doubles the orders that the checker has to try.
@@ -504,15 +529,11 @@ class ApiScriptMaker {
     if (has_views) layout_.length = model::kWeakOwnCallsMax - (menu_.offer.has_reference ? 3 : 1);
     choose_keys(is_searched);
     if (variety_.values) arguments_.vary_values();
-    const bool has_map = menu_.offer.model_has_map;
-    choose_methods([has_map](ApiVerb verb) {
-      if (is_put_get_or_delete(verb)) return has_map;
-      return verb == ApiVerb::kOperation ||
-             (row_of(verb).reach == ApiReach::kNothing && verb != ApiVerb::kWait);
-    });
-    if (!methods_.uses(ApiVerb::kOperation)) methods_.use(first_way_of(menu_, ApiVerb::kOperation));
-    weigh_methods();
+    choose_operations(parts(), layout_.overlaps);
+    const bool has_room = !has_views && (!host_.may_leave_calls_open || is_sequential_);
+    if (has_room) faults_.read_back_by([this] { add_reads_of_state(parts()); });
     calls_.add_calls();
+    if (has_room) return add_reads_of_state(parts());
     calls_.add_drawn_call(first_way_of(menu_, ApiVerb::kOperation), "A");
   }
 

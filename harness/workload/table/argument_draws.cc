@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <numeric>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "checker/visible.h"
 #include "harness/workload/table/arguments.h"
 #include "harness/workload/table/dictionary.h"
+#include "harness/workload/table/result_links.h"
 
 namespace causalcheck {
 namespace {
@@ -116,6 +118,14 @@ void ArgumentDraws::vary_values() {
   if (large_bytes_ >= kLargeBytesMin) large_values_left_ = kLargeBytesOfARun / large_bytes_;
 }
 
+// A row of a read that is a list has an offset, so no record is one.
+void ArgumentDraws::vary_records() {
+  std::ranges::copy_if(pools_.unusual_values, std::back_inserter(unique_), [](const Datum& one) {
+    return (one.is_text() || one["$bytes"].is_text()) && !is_plain(one);
+  });
+  shuffle_by(draws_, unique_);
+}
+
 void ArgumentDraws::try_own_sizes() {
   const std::vector<Datum>& sizes = contract_.dictionary["sizes"].items();
   if (sizes.empty() || contract_.values == ValueType::kNumber || !sizes_.one_in(3)) return;
@@ -193,6 +203,11 @@ Datum ArgumentDraws::value() {
     return is_text ? Datum(std::to_string(number)) : Datum::of_number(number);
   }
   if (large_values_left_ > 0 && !sizes_.one_in(5)) return large_value();
+  if (!unique_.empty() && draws_.one_in(4)) {
+    Datum once = std::move(unique_.back());
+    unique_.pop_back();
+    return once;
+  }
   if (!unusual_.empty() && draws_.one_in(3)) {
     const Datum& one = draws_.pick(unusual_);
     if (!appends_ || one.is_text()) return one;
@@ -306,6 +321,13 @@ Datum ArgumentDraws::argument(ApiArgument kind, const std::vector<Datum>& before
       if (before.size() == 1) return has_delete_ && draws_.one_in(8) ? Datum() : value();
       if (draws_.one_in(4)) return draws_.one_in(2) ? Datum() : value();
       return std::exchange(written_[before[0]], before[1]);
+    case ApiArgument::kValues: {
+      std::vector<Datum> records(draws_.one_of<6>({1, 2, 2, 3, 5, 12}));
+      for (Datum& record : records) record = value();
+      return Datum::of_list(std::move(records));
+    }
+    case ApiArgument::kOffset:
+      return result_of_handle(0);
     case ApiArgument::kAmount:
       return Datum::of_number(draws_.one_of<4>({1, 1, 2, 5}));
     case ApiArgument::kSuffix:
@@ -360,7 +382,9 @@ Datum ArgumentDraws::arguments_of(ApiVerb verb) {
 Datum ArgumentDraws::arguments_of(const Datum& kinds, const std::string& client) {
   std::vector<Datum> arguments;
   for (const Datum& kind : kinds.items()) {
-    if (kind.is_text()) {
+    if (is_result_kind(kind)) {
+      arguments.push_back(result_of_handle(0));
+    } else if (kind.is_text()) {
       arguments.push_back(kind == "key" ? key() : kind == "value" ? value() : Datum(client));
     } else if (kind.is_list()) {
       arguments.push_back(draws_.pick(kind.items()));

@@ -38,6 +38,8 @@ class ArgumentDraws {
   void try_near_capacity();
   /// Some of the unusual values, repeats of a value, and sometimes mostly large ones.
   void vary_values();
+  /// The same for a log, which gets no value twice.
+  void vary_records();
   /// Most values get up to so many bytes, as far as the store has taken such. Returns that limit.
   std::size_t use_long_values(std::size_t bytes);
   /// Sometimes gives most values a size near one in the contract's dictionary.
@@ -90,6 +92,7 @@ class ArgumentDraws {
   const bool has_delete_;
   std::vector<Datum> keys_{};
   std::vector<Datum> unusual_{};
+  std::vector<Datum> unique_{};  // unusual values that have not been used
   bool repeats_values_ = false;
   bool counts_ = false;
   bool appends_ = false;

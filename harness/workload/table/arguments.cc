@@ -57,6 +57,7 @@ struct ArgumentEdits {
       return edited(given, value);
     if (is_range(kind)) return edited(given, range);
     if (kind == ApiArgument::kKeys && key) return of_items(given, key);
+    if (kind == ApiArgument::kValues && value) return of_items(given, value);
     if (has_steps(kind)) {
       return of_items(given, [this](const Datum& step) { return of_step(step); });
     }

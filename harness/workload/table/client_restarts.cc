@@ -82,7 +82,7 @@ void draw_reconnects(const TableOffer& offer, Plan& plan) {
     return;
   ShapeDraws draws(split_mix(plan.seed) + 47);
   const bool is_plain = std::ranges::all_of(plan.script, [](const ScriptEntry& entry) {
-    return entry.invocation.handle == 0 && entry.start == 0;
+    return !entry.invocation.keeps_handle() && entry.start == 0;
   });
   if (is_plain && !has_hold(plan.script) && draws.one_in(2)) {
     const std::vector<std::size_t> places = calls_after_writes(plan.script);
@@ -101,7 +101,7 @@ void draw_reconnects(const TableOffer& offer, Plan& plan) {
 // in flight are then gone, which is no bug, so scripts with handles get new connections.
 void draw_kept_connections(const TableOffer& offer, Plan& plan) {
   constexpr std::uint32_t kRunsPerRenewingRun = 4;
-  const auto has_handle = [](const ScriptEntry& entry) { return entry.invocation.handle != 0; };
+  const auto has_handle = [](const ScriptEntry& entry) { return entry.invocation.keeps_handle(); };
   plan.keeps_connections = offer.connects && !offer.network && !plan.faults.empty() &&
                            std::ranges::none_of(plan.script, has_handle) &&
                            !ShapeDraws(split_mix(plan.seed) + 43).one_in(kRunsPerRenewingRun);

@@ -72,7 +72,7 @@ class EffectProbes {
       case ApiVerb::kTransact:
         return supports(contract.steps, "put");
       default:
-        return row_of(verb).writes && row_of(verb).reach != ApiReach::kQueue &&
+        return row_of(verb).writes && !row_of(verb).is_of_queue_or_log() &&
                verb != ApiVerb::kOperation && contract.allows(verb);
     }
   }

@@ -119,18 +119,19 @@ void FaultDraws::after_call() {
   has_late_request_ = has_late_request_ || kOnlyOfWrites.contains(kind);
   bool is_alone = kFaultsOfFolder.contains(kind) && !last.writes() && !is_upkeep;
   // Only a call that is not yet synced can be torn.
-  const bool may_tear =
-      last.writes() && menu_.contract.is_atomic(verb) && row_of(verb).reach == ApiReach::kKeys;
+  const bool may_tear = last.writes() && menu_.contract.is_atomic(verb) &&
+                        (row_of(verb).reach == ApiReach::kKeys || row_of(verb).is_on_log());
   if (kFaultsOfFolder.contains(kind) && menu_.contract.needs_sync && !may_tear &&
       draws_.one_in(2)) {
     add_sync();
     is_alone = kCuts.contains(kind) && draws_.one_in(2);
   }
   // What a cut request has left is soon overwritten.
-  const bool cuts_upload = has_long_faults() && last.writes() &&
-                           (kind == FaultKind::kTruncate || kind == FaultKind::kReset);
+  const bool cuts_upload =
+      has_long_faults() && (kind == FaultKind::kTruncate || kind == FaultKind::kReset);
+  const bool shows_outcome = last.writes() && (cuts_upload || add_reads_);
   add(kind, is_alone);
-  if (!kFaultsOfFolder.contains(kind) && !cuts_upload) return;
+  if (!kFaultsOfFolder.contains(kind) && !shows_outcome) return;
   const std::size_t unread = read_back_;
   read_back();
   // The next write would sync what the kill has left in the page cache.
@@ -201,6 +202,7 @@ void FaultDraws::add_to(ScriptEntry& entry, FaultKind kind) {
 // A later write would hide what the recovery has lost. The latest writes are most at risk.
 void FaultDraws::read_back() {
   add_invariants(menu_, plan_.script);
+  if (add_reads_) return add_reads_();
   const auto get = std::ranges::find(menu_.methods, ApiVerb::kGet, &Invocation::verb);
   if (get == menu_.methods.end()) return;
   std::set<std::pair<Datum, Datum>> keys;

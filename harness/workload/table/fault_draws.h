@@ -2,6 +2,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <utility>
 #include <vector>
 
 #include "harness/workload/plan/plan.h"
@@ -32,6 +34,9 @@ class FaultDraws {
   /// Replaces the random faults: each armed kind goes to up to `times` of the next writes. Returns
   /// the number of faults to come.
   std::size_t inject_each_kind(std::size_t times);
+
+  /// `add_reads` replaces the gets after a recovery, and also follows any other fault of a write.
+  void read_back_by(std::function<void()> add_reads) { add_reads_ = std::move(add_reads); }
 
   /// The next `calls` get a few faults.
   void spread_over(std::size_t calls);
@@ -68,6 +73,7 @@ class FaultDraws {
   bool cuts_after_write_ = false;  // the disk has just become slow
   std::uint32_t calls_per_fault_ = UINT32_MAX;
   std::size_t read_back_ = 0;  // the entries whose keys have been read after a recovery
+  std::function<void()> add_reads_{};
   bool injects_each_kind_ = false;
   std::vector<FaultKind> owed_{};
 };

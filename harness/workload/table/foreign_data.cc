@@ -25,7 +25,8 @@ double rows_shown(const ApiCall& call) {
 
 bool may_show_probe_key(const ApiCall& call) {
   const ApiVerb verb = call.invocation.verb;
-  if (rows_shown(call) != 1 || verb == ApiVerb::kGet || verb == ApiVerb::kLength) return false;
+  if (rows_shown(call) != 1 || verb == ApiVerb::kGet || row_of(verb).is_of_queue_or_log())
+    return false;
   const Datum& row = call.reply.result.at(0);
   return !lists_rows(verb) || (row.is_list() ? row.at(0) : row).text().starts_with("causalcheck");
 }
@@ -39,7 +40,7 @@ bool exceeds_all_probes(const ApiCall& call) {
            key.number() < kProbeNumber;
   };
   const ApiVerb verb = call.invocation.verb;
-  return verb == ApiVerb::kLength ||
+  return row_of(verb).is_of_queue_or_log() ||
          (lists_rows(verb) && std::ranges::any_of(call.reply.result.items(), is_of_others));
 }
 
@@ -69,11 +70,14 @@ Result<Datum> put_first_free(const std::vector<Datum>& keys, const StoreAccess& 
   return Datum();
 }
 
-std::vector<Invocation> counting_calls(const StoreAccess& store) {
+std::vector<Invocation> counting_calls(const StoreAccess& store, const std::vector<Datum>& keys) {
   std::vector<Invocation> calls;
   for (const auto& call : {store.call_of(ApiVerb::kSize), store.call_of(ApiVerb::kLength),
                            store.call_of(ApiVerb::kCount, {Datum::of_object({})})}) {
     if (call) calls.push_back(*call);
+  }
+  for (const Datum& topic : keys) {
+    if (const auto read = store.call_of(ApiVerb::kRead, {topic})) calls.push_back(*read);
   }
   return calls;
 }
@@ -98,21 +102,21 @@ std::vector<Invocation> reading_calls(const StoreAccess& store, const std::vecto
 Result<void> look_into(const Datum& space, const StoreAccess& store, const std::vector<Datum>& keys,
                        const SendCalls& send, ForeignData& found) {
   bool has_keys = false;
-  for (std::vector<Invocation> stage : {counting_calls(store), reading_calls(store, keys)}) {
+  for (std::vector<Invocation> stage : {counting_calls(store, keys), reading_calls(store, keys)}) {
     if (found.is_large) break;
     for (Invocation& call : stage) call.on = space;
     const Result<std::vector<ApiCall>> made = send_all(stage, send);
     if (made.has_error()) return made.error();
     for (const ApiCall& call : *made) {
       const ApiVerbRow& row = row_of(call.invocation.verb);
-      if (row.result() == ApiResult::kList && call.reply.is_ok()) has_keys = false;
-      if (call.reply.is_ok() && row.reach != ApiReach::kKey) {
+      if (row.lists() && row.result() == ApiResult::kList && call.reply.is_ok()) has_keys = false;
+      if (call.reply.is_ok() && row.reach != ApiReach::kKey && !row.is_on_log()) {
         (row.reach == ApiReach::kQueue ? found.covers_queue : found.covers_keys) = true;
       }
       if (rows_shown(call) <= 0) continue;
       found.exceeds_probe_key = found.exceeds_probe_key || !may_show_probe_key(call);
       found.exceeds_all_probes = found.exceeds_all_probes || exceeds_all_probes(call);
-      has_keys = has_keys || row.reach != ApiReach::kQueue;
+      has_keys = has_keys || !row.is_of_queue_or_log();
       found.is_large = found.is_large || rows_shown(call) > kForeignRowsListedMax;
       found.sign = std::string(row.name) + " shows data in a new store";
     }

@@ -111,6 +111,8 @@ constexpr auto kGapRows = std::to_array<GapRow>({
      "list what the store promises in the contract's watch (docs/reference/tables.md#watches)"},
     {Gap::kDuplicatesAfterFault, "", "duplicates after a fault",
      "from then on any message may come again"},
+    {Gap::kHalfDoneOperations, "", "results after an operation that a fault may have cut short",
+     "atomic: false allows any state then, unless its model calls interrupted"},
     {Gap::kFaultsInUpgrade, "", "faults during an upgrade",
      "none falls inside the first open of the new version"},
     {Gap::kDyingClients, "", "clients that die between two requests", "{}"},

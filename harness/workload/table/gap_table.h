@@ -59,6 +59,7 @@ enum class Gap : std::uint8_t {
   kEvictedKeys,
   kOrderOfNotifications,
   kDuplicatesAfterFault,
+  kHalfDoneOperations,
   kFaultsInUpgrade,
   kDyingClients,
   kCommittedOffsets,

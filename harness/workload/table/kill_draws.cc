@@ -15,7 +15,8 @@ namespace {
 /// None if the script has a handle: maintenance may end a watch, or wait for a transaction.
 std::vector<Invocation> ways_to_maintain(const ApiMenu& menu, const CallScript& script) {
   std::vector<Invocation> ways;
-  if (std::ranges::any_of(script, [](const auto& entry) { return entry.invocation.handle != 0; }))
+  if (std::ranges::any_of(script,
+                          [](const auto& entry) { return entry.invocation.keeps_handle(); }))
     return ways;
   std::ranges::copy_if(menu.methods, std::back_inserter(ways),
                        [](const Invocation& method) { return method.verb == ApiVerb::kMaintain; });

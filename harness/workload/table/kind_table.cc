@@ -32,6 +32,7 @@ struct Setting : StoreTraits {
   [[nodiscard]] bool is_map() const {
     return !is_set() && has(ApiVerb::kPut) && has(ApiVerb::kGet);
   }
+  [[nodiscard]] bool is_log() const { return has(ApiVerb::kCommitRecord); }
   [[nodiscard]] bool may_lag() const { return is_map() && !table->contract.sees_latest(); }
   [[nodiscard]] bool has_virtual_network() const {
     return table != nullptr && table->offer.network && !table->offer.network->is_real_time;
@@ -62,6 +63,7 @@ Share of_transactions(const Setting& s) {
 }
 
 Share of_chains(const Setting& s) {
+  if (s.is_log() && !s.is_map()) return {s.table->contract.is_one_session ? 5U : 20U};
   return s.may_lag() ? Share{60} : only_if(s.is_map() && !s.table->contract.is_one_session, {10});
 }
 
@@ -149,6 +151,8 @@ constexpr auto kRows = std::to_array<Row>({
      [](const Setting& s) { return only_if(s.is_map(), {30}); }},
     {kQueue, "queue", "a queue", "calls the verbs of a queue, and drains it",
      [](const Setting& s) { return only_if(s.has(ApiVerb::kEnqueue), {20}); }},
+    {kLog, "log", "a log", "calls a random subset of the verbs of a log, on a few topics",
+     [](const Setting& s) { return only_if(s.is_log(), {30}); }},
     {kOperations, "operations", "operations of your own", "calls those operations",
      [](const Setting& s) { return only_if(s.has(ApiVerb::kOperation), {20}); }},
     {kTransactions, "transactions", "`transact`", "lets many clients overlap transactions",
@@ -157,7 +161,7 @@ constexpr auto kRows = std::to_array<Row>({
      [](const Setting& s) {
        return only_if(s.is_map() && WatchDraws::is_offered(*s.table), {30});
      }},
-    {kChains, "chains", "several clients or replicas",
+    {kChains, "chains", "several clients or replicas, or a log",
      "builds causal chains, in which each client reads the last write and then writes", of_chains},
     {kEffects, "effects", "replicas",
      "makes each kind of write, and reads it once the lag is over. Nodes may restart then",

@@ -23,6 +23,7 @@ enum class KindOfRun : std::uint8_t {
   // Short scripts of a table's verbs.
   kMap,
   kQueue,
+  kLog,
   kOperations,
   kTransactions,
   kWatches,

@@ -63,7 +63,8 @@ bool reaches_other_runs(const TableOffer& offer) {
   const StoreAccess prefixed{.offer = offer};
   return offer.contract.capacity ||
          std::ranges::any_of(methods_in(offer), [&prefixed](const Invocation& method) {
-           return prefixed.obstacle_to(method) != nullptr;
+           return row_of(method.verb).is_on_log() ? prefixed.offer.contract.has_single_topic
+                                                  : prefixed.obstacle_to(method) != nullptr;
          });
 }
 
@@ -82,6 +83,7 @@ void Leftovers::note_call(const ApiCall& call, const TableOffer& offer, const st
     messages_.insert(Datum::of_number(sent.handle));
   has_hidden_state_ =
       has_hidden_state_ || (sent.verb == ApiVerb::kWait && offer.moves_clock) ||
+      (row.is_on_log() && row.writes && offer.contract.has_single_topic) ||
       (sent.verb == ApiVerb::kOperation && !offer.operations[sent.way].lists("key"));
   if (!row.writes) return;
   has_queue_ = has_queue_ || row.reach == ApiReach::kQueue;

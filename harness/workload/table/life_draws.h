@@ -18,7 +18,7 @@ inline constexpr std::uint32_t kLifeScaleMax = 3;
 /// From 0 to kLifeScaleMax. Each scale has five times the keys of the one before, and is rarer.
 [[nodiscard]] std::uint32_t life_scale_of(std::uint64_t seed);
 
-/// What writes the script of one run. `menu` has put and get.
+/// What writes the script of one run.
 struct ScriptDraws {
   ShapeDraws& draws;
   ArgumentDraws& arguments;
@@ -30,7 +30,7 @@ struct ScriptDraws {
 };
 
 /// Chooses keys, values and methods, and appends a life to the script. It ends with reads of the
-/// whole store.
+/// whole store. `menu` has put and get.
 void add_life(const ScriptDraws& with, const Variety& variety);
 
 }  // namespace causalcheck

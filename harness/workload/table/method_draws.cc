@@ -8,9 +8,10 @@ void MethodDraws::choose(const std::function<bool(ApiVerb)>& fits) {
   const std::uint32_t of_four = takes_turns_ ? 4 : draws_.between(1, 4);
   for (const Invocation& method : menu_.methods) {
     const bool is_basic = method.verb == ApiVerb::kPut || method.verb == ApiVerb::kGet ||
-                          method.verb == ApiVerb::kEnqueue || method.verb == ApiVerb::kDequeue;
+                          method.verb == ApiVerb::kEnqueue || method.verb == ApiVerb::kDequeue ||
+                          method.verb == ApiVerb::kCommitRecord || method.verb == ApiVerb::kRead;
     const bool is_needed = is_basic && !uses(method.verb);
-    if (opens_watch(method.verb)) continue;
+    if (gets_notifications(method.verb)) continue;
     if (fits(method.verb) && (draws_.between(1, 4) <= of_four || is_needed)) use(method);
   }
 }
@@ -44,7 +45,7 @@ const Invocation* MethodDraws::draw_racing() {
     const Invocation& method = draw();
     const ApiVerbRow& row = row_of(method.verb);
     const bool is_alone = row.opens_handle() || method.verb == ApiVerb::kAck ||
-                          method.verb == ApiVerb::kNack ||
+                          method.verb == ApiVerb::kNack || method.verb == ApiVerb::kTruncate ||
                           (row.reach == ApiReach::kNothing && method.verb != ApiVerb::kMaintain);
     if (!is_alone) return &method;
   }

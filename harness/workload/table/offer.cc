@@ -67,6 +67,9 @@ std::vector<ContractField> contract_fields() {
       {"updates_keep_ttl", true},
       {"queue", false, false, {"fifo", "any"}},
       {"duplicates", true},
+      {"offsets", false, false, {"dense", "sparse", "none"}},
+      {"retention", true},
+      {"single_topic", true},
       {"redelivery_ms", false, true},
       {"lag_ms", false, true},
       {"links", false, false, {"datagram", "ordered", "at-least-once", "reliable", "fifo", "tcp"}},
@@ -133,9 +136,10 @@ Attempt<void> validate_contract(const Datum& fields) {
   return {};
 }
 
-bool is_argument_kind(const Datum& kind) {
+bool is_argument_kind(const Datum& kind, const TableOffer& offer) {
   if (kind.is_list()) return !kind.items().empty();
-  if (!kind.is_object()) return is_among(kind, {"key", "value", "client"});
+  if (!kind.is_object()) return is_among(kind, {"key", "value", "client", "generated"});
+  if (kind["result_of"].is_text()) return offer.operations[kind["result_of"].text()].is_list();
   constexpr double kSpanMax = 1e9;
   const double span = kind["max"].number() - kind["min"].number();
   return kind["min"].is_number() && kind["max"].is_number() && span >= 0 && span <= kSpanMax;
@@ -155,13 +159,18 @@ Attempt<void> validate_offer(const Datum& json) {
         brief_text(name), listed(verb_names()), did_you_mean(name, verb_names(), '"')));
   }
   for (const auto& [name, kinds] : offer.operations.members()) {
-    if (!name.empty() && kinds.is_list() && std::ranges::all_of(kinds.items(), is_argument_kind)) {
-      continue;
-    }
+    const auto is_kind = [&](const Datum& kind) { return is_argument_kind(kind, offer); };
+    if (!name.empty() && kinds.is_list() && std::ranges::all_of(kinds.items(), is_kind)) continue;
     return Refusal::because(fmt::format(
         R"(the args of the operation {} are {}; each is "key", "value", "client", a list of )"
-        "choices, or {{min, max}}",
+        "choices, {{min, max}}, a generator, or {{result_of}} with the name of an operation",
         brief_text(name), brief_text(kinds)));
+  }
+  for (const Datum& names : {offer.read_only, offer.makes_ids}) {
+    for (const Datum& name : names.items()) {
+      if (!offer.operations[name.text()].is_list())
+        return Refusal::because("the table has no operation " + brief_text(name));
+    }
   }
   for (const auto& [name, choices] : offer.options.members()) {
     if (choices.items().empty()) {
@@ -177,8 +186,21 @@ Attempt<void> validate_offer(const Datum& json) {
   }
   const bool is_map = has(ApiVerb::kPut) && has(ApiVerb::kGet);
   const bool is_queue = has(ApiVerb::kEnqueue) && has(ApiVerb::kDequeue);
-  if (!is_map && !is_queue && !has(ApiVerb::kOperation)) {
-    return Refusal::because("a store needs put and get, enqueue and dequeue, or operations");
+  const bool is_log = has(ApiVerb::kCommitRecord) && has(ApiVerb::kRead);
+  if (!is_map && !is_queue && !is_log && !has(ApiVerb::kOperation)) {
+    return Refusal::because(
+        "a store needs put and get, enqueue and dequeue, commit and read, or operations");
+  }
+  for (const Invocation& method : methods) {
+    const ApiVerbRow& row = row_of(method.verb);
+    if (row.is_on_log() && !is_log)
+      return Refusal::because(fmt::format("{} is of a log, which needs commit and read", row.name));
+    if (row.takes(ApiArgument::kOffset) &&
+        offer.contract.offsets == ContractTerms::Offsets::kNone) {
+      return Refusal::because(fmt::format(
+          R"({} takes the offset that a commit returns, but the contract's offsets are "none")",
+          row.name));
+    }
   }
   if (offer.contract.needs_sync && !offer.contract.saves_at_close && !has(ApiVerb::kSync)) {
     return Refusal::because(R"(the contract's durability is "sync", so the table needs sync)");

@@ -5,6 +5,7 @@
 #include "harness/workload/table/argument_draws.h"
 #include "harness/workload/table/maelstrom_draws.h"
 #include "harness/workload/table/offer.h"
+#include "harness/workload/table/result_links.h"
 
 namespace causalcheck {
 
@@ -16,8 +17,15 @@ std::vector<ApiCall> probing_calls(const TableOffer& offer) {
   ArgumentDraws arguments(draws, offer, pools);
   arguments.choose_keys(pools.families.front(), 1);
   const std::vector<Invocation> methods = methods_in(offer);
-  for (const ApiVerb verb : {ApiVerb::kPut, ApiVerb::kEnqueue, ApiVerb::kOperation}) {
-    const auto found = std::ranges::find(methods, verb, &Invocation::verb);
+  // A record that cannot go to a topic of its own would stay for the runs.
+  const ApiVerb of_log = offer.contract.has_single_topic ? ApiVerb::kRead : ApiVerb::kCommitRecord;
+  for (const ApiVerb verb : {ApiVerb::kPut, ApiVerb::kEnqueue, of_log, ApiVerb::kOperation}) {
+    const auto is_first_call = [&](const Invocation& method) {
+      return method.verb == verb && !offer.read_only.lists(method.way) &&
+             std::ranges::none_of(offer.operations[method.way].items(), is_result_kind);
+    };
+    auto found = std::ranges::find_if(methods, is_first_call);
+    if (found == methods.end()) found = std::ranges::find(methods, verb, &Invocation::verb);
     if (found == methods.end()) continue;
     const Datum given = verb == ApiVerb::kOperation
                             ? arguments.arguments_of(offer.operations[found->way], "A")

@@ -13,6 +13,8 @@
 #include "harness/workload/plan/split_mix.h"
 #include "harness/workload/table/arguments.h"
 #include "harness/workload/table/kind_table.h"
+#include "harness/workload/table/log_draws.h"
+#include "harness/workload/table/operation_draws.h"
 
 namespace causalcheck {
 namespace {
@@ -48,7 +50,8 @@ bool changes_store(const Invocation& method) {
 }
 bool adds_data(const Invocation& method) {
   using enum ApiVerb;
-  return method.verb == kPut || method.verb == kEnqueue || method.verb == kOperation;
+  return method.verb == kPut || method.verb == kEnqueue || method.verb == kOperation ||
+         commits_records(method.verb);
 }
 
 class SmallDraws {
@@ -220,22 +223,25 @@ bool hold_later(std::uint32_t gates, bool has_storage_calls, Plan& plan,
 
 void add_small_program(const ScriptDraws& with, std::size_t keys) {
   using enum KindOfRun;
-  std::vector<KindOfRun> kinds{kMap, kQueue, kOperations};
+  std::vector<KindOfRun> kinds{kMap, kQueue, kLog, kOperations};
   std::erase_if(kinds, [&](KindOfRun one) { return !can_run(one, with.menu, with.plan); });
   if (kinds.empty()) return;
   const KindOfRun kind = with.draws.pick(kinds);
   with.arguments.choose_keys(with.menu.pools.families.front(), keys);
+  if (kind == kLog) choose_topics(with, keys);
   if (kind == kMap) with.calls.use_counters_or_texts(with.draws.one_in(3));
   with.methods.take_turns();
   with.methods.choose([&](ApiVerb verb) {
     if (verb == ApiVerb::kMaintain) return true;
     if (kind == kQueue) return verb == ApiVerb::kEnqueue || verb == ApiVerb::kDequeue;
-    if (kind == kOperations) return verb == ApiVerb::kOperation;
+    if (kind == kLog) return row_of(verb).is_on_log() && verb != ApiVerb::kTruncate;
+    if (kind == kOperations)
+      return verb == ApiVerb::kOperation || mixes_with_operations(verb, with.menu, true);
     return row_of(verb).is_on_map() && !needs_clock(verb) && with.arguments.suit(verb);
   });
   SmallDraws(with).add();
-  if (kind == kOperations)
-    with.calls.add_drawn_call(first_way_of(with.menu, ApiVerb::kOperation), "A");
+  if (kind == kLog) add_final_log_reads(with, with.menu.offer.connects ? with.plan.clients : 1);
+  if (kind == kOperations) add_reads_of_state(with);
   if (kind != kMap) return;
   // A client may answer from its cache what a new one cannot find.
   if (!with.menu.offer.connects || with.draws.one_in(2)) with.calls.read_all_keys("A");

@@ -102,6 +102,7 @@ const char* StoreAccess::obstacle_to(const Invocation& call) const {
   }
   if (row.reach == ApiReach::kNothing) return nullptr;
   if (row.reach == ApiReach::kQueue) return "a test of a queue could take messages of others";
+  if (row.is_on_log()) return "a test of a log adds records that it cannot remove";
   if (!has_only_text_keys(call, offer)) return "keys that are numbers cannot get a prefix";
   if (row.reach == ApiReach::kStore && row.writes) return kTouchesOthers;
   if (row.writes && has_large_text(call.arguments)) return "so large a value could evict others";

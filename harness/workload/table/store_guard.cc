@@ -85,7 +85,7 @@ const std::string& StoreGuard::id_of(const RunInfo& run) const {
 }
 
 Result<void> StoreGuard::open_store(const RunInfo& run, const Open& open, const SendCalls& send) {
-  if (std::exchange(writing_run_, unique_id_of(run)) != unique_id_of(run)) begin_counting_keys();
+  if (std::exchange(writing_run_, unique_id_of(run)) != unique_id_of(run)) begin_run();
   Known* const known = &known_for(run);
   if (known == known_ && id_of(run) == run_id_) {
     const Result<Datum> opened = open(access_.is_owned ? "" : prefix_);
@@ -292,7 +292,7 @@ std::string StoreGuard::objection() const {
   if (known_->probes == 0 || !foreign.sign.empty()) return foreign.sign;
   const auto is_covered = [&](const Invocation& method) {
     const ApiVerbRow& row = row_of(method.verb);
-    if (method.verb == ApiVerb::kOperation) return false;
+    if (method.verb == ApiVerb::kOperation || row.is_on_log()) return false;
     return !row.writes ||
            (row.reach == ApiReach::kQueue ? foreign.covers_queue : foreign.covers_keys);
   };
@@ -321,9 +321,11 @@ void StoreGuard::choose_prefix(const RunInfo& run) {
 }
 
 Invocation StoreGuard::as_sent(const Invocation& recorded) const {
-  Invocation call = secrets_.revealed(recorded);
-  if (prefix_.empty()) return call;
+  const std::optional<Invocation> resolved = results_.resolved(secrets_.revealed(recorded));
   // Every adapter skips the closing of no handle.
+  if (!resolved) return {ApiVerb::kClose};
+  Invocation call = *resolved;
+  if (prefix_.empty()) return call;
   if (access_.obstacle_to(call) != nullptr) return {ApiVerb::kClose};
   call = with_all_keys(call, access_.offer,
                        [this](const Datum& key) { return Datum(prefix_ + key.text()); });
@@ -337,12 +339,14 @@ Datum StoreGuard::as_recorded(const Datum& result) const {
 }
 
 Result<std::size_t> StoreGuard::make_calls(std::span<ApiCall> calls, const SendCalls& send) {
+  calls = calls_without_dependency(calls);
   std::unique_lock lock(mutex_);
   for (const ApiCall& call : calls) secrets_.note_arguments(call.invocation);
   // An owned store mostly gets the calls as they are. Otherwise their recorded forms wait here.
   std::vector<Invocation> recorded;
   std::vector<ApiCall*> withheld;
-  if (!prefix_.empty() || secrets_.may_reveal()) {
+  if (!prefix_.empty() || secrets_.may_reveal() ||
+      std::ranges::any_of(calls, &Invocation::uses_results, &ApiCall::invocation)) {
     for (ApiCall& call : calls) {
       recorded.push_back(std::exchange(call.invocation, as_sent(call.invocation)));
       if (has_room_for(call.invocation)) continue;
@@ -365,6 +369,7 @@ Result<std::size_t> StoreGuard::make_calls(std::span<ApiCall> calls, const SendC
   if (made.has_error()) return made;
   calls = calls.first(*made);
   for (ApiCall& call : calls) {
+    results_.note(call);
     if (!prefix_.empty()) keep_own_part(call);
     secrets_.scrub_reply(call);
   }
@@ -377,7 +382,8 @@ Result<std::size_t> StoreGuard::make_calls(std::span<ApiCall> calls, const SendC
   return made;
 }
 
-void StoreGuard::begin_counting_keys() {
+void StoreGuard::begin_run() {
+  results_ = {};
   const std::size_t written = std::exchange(written_, {}).size();
   if (written > 0 && !is_apart() && !access_.removal_of("")) unremoved_keys_ += written;
   if (unremoved_keys_ > kUnremovedKeysMax) throw AdapterMisuse(kLeavesKeys);

@@ -12,6 +12,7 @@
 #include "checker/model/table_offer.h"
 #include "harness/backend.h"
 #include "harness/workload/table/call_secrets.h"
+#include "harness/workload/table/earlier_results.h"
 #include "harness/workload/table/foreign_data.h"
 #include "harness/workload/table/leftovers.h"
 
@@ -24,7 +25,7 @@ namespace causalcheck {
 /// its store.
 /// In any other store the guard prefixes keys, withholds the calls that could harm foreign data,
 /// keeps foreign rows out of results, and removes its keys afterwards. Scripts and histories never
-/// have the prefix.
+/// have the prefix. In every store it fills in the arguments that stand for earlier results.
 ///
 /// An owned store that outlives its run, such as a cluster or a fixture, is *reused*: the guard
 /// empties it after each run, and looks into it before the next. If writes can arrive late, its
@@ -113,7 +114,7 @@ class StoreGuard {
                                           const std::function<Result<void>()>& open_another,
                                           const SendCalls& send);
   [[nodiscard]] Result<void> probe_prefix(const RunInfo& run, const SendCalls& send);
-  void begin_counting_keys();
+  void begin_run();
   [[nodiscard]] bool has_room_for(const Invocation& sent);
   [[nodiscard]] Known& known_for(const RunInfo& run);
   [[nodiscard]] const std::string& id_of(const RunInfo& run) const;
@@ -150,6 +151,7 @@ class StoreGuard {
   Datum offer_of_run_{};
   std::mutex mutex_{};  // during a run it guards `*known_` and the rest
   CallSecrets secrets_{};
+  EarlierResults results_{};
   std::set<std::pair<Datum, Datum>> written_{};  // by this run, with their namespaces
   std::set<Datum> strayed_{};                    // the cursors that have moved to a foreign row
   Datum transaction_{};  // the handle of the open one, where keys have a prefix

@@ -192,7 +192,7 @@ void TourDraws::add_map() {
   using enum ApiVerb;
   std::vector<Invocation> methods = menu_.methods;
   std::erase_if(methods, [this](const Invocation& one) {
-    return !menu_.contract.allows(one.verb) || row_of(one.verb).reach == ApiReach::kQueue ||
+    return !menu_.contract.allows(one.verb) || row_of(one.verb).is_of_queue_or_log() ||
            opens_watch(one.verb) || one.verb == kIncrement || one.verb == kOperation ||
            one.verb == kWait;
   });

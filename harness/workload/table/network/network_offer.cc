@@ -160,7 +160,7 @@ bool holds_messages(FaultKind kind, const ContractTerms& contract) {
 bool is_called_on_network(ApiVerb verb) {
   const ApiGroup group = row_of(verb).group;
   return group != ApiGroup::kExpiry && group != ApiGroup::kWatch &&
-         group != ApiGroup::kTransaction && verb != ApiVerb::kReopen;
+         group != ApiGroup::kTransaction && verb != ApiVerb::kReopen && verb != ApiVerb::kSubscribe;
 }
 
 }  // namespace causalcheck
