@@ -24,7 +24,6 @@ type adapter struct {
 	// Of the current run.
 	store   *store
 	run     string
-	model   model
 	folders []string
 	written sync.Map // the keys of a cascade
 }
@@ -87,11 +86,6 @@ func (a *adapter) validate(s *store) error {
 			return misuse("the option " + name + " was not drawn for the first store; draw every option every time")
 		}
 	}
-	for name := range s.operations {
-		if s.methods["operation."+name] == nil || s.reference()["operation."+name] == nil {
-			return misuse("the operation " + name + " needs Run, both in the table and in its Reference")
-		}
-	}
 	return nil
 }
 
@@ -106,7 +100,7 @@ func (s *store) offer() object {
 	offer := object{
 		"verbs": s.methods.verbs(), "contract": s.contract.declared(), "operations": s.operations,
 		"namespaces": s.methods["namespace"] != nil, "acks": s.methods.anyWay("ack") != "", "connects": s.connects(),
-		"byte_keys": true, "drains": false, "reference": true, "model_has_map": s.isMap() && s.reference()["put"] != nil,
+		"byte_keys": true, "drains": false, "reference": true, "read_only": s.readOnly, "makes_ids": s.makesIDs,
 	}
 	if s.connects() {
 		offer["tokens"] = s.hasTokens
@@ -144,6 +138,11 @@ func (a *adapter) describe() (_ object, err error) {
 	}
 	a.drawn = a.store.env.drawn
 	contract, inFolder, api := a.store.contract, a.options.Folder, a.store.offer()
+	if len(a.store.operations) > 0 {
+		if api["model_verbs"], err = a.store.env.reference.verbs(a.store); err != nil {
+			return nil, err
+		}
+	}
 	api["options"], api["clock"], api["probes"] = a.drawn, a.options.Clock, true
 	api["disposable"] = a.options.Disposable || inFolder
 	api["closes_store"] = a.store.root.methods["close"] != nil
@@ -259,11 +258,12 @@ func (a *adapter) endRun() {
 	})
 	if a.store != nil {
 		a.warn("closing the store", a.store.close())
+		a.warn("closing the reference", a.store.env.reference.close())
 	}
 	for _, folder := range a.folders {
 		a.warn("removing the folder", removeTree(folder))
 	}
-	a.store, a.model, a.folders = nil, nil, nil
+	a.store, a.folders = nil, nil
 	a.test.keepForExit()
 }
 

@@ -1,6 +1,6 @@
 package causalcheck
 
-// This file answers the requests "calls" and "model".
+// This file answers the request "calls".
 
 import (
 	"encoding/json"
@@ -133,53 +133,4 @@ func (s *store) problem(c call, err error) []any {
 		origin = originOf(reflect.ValueOf(s.table), c.method)
 	}
 	return []any{"threw", shortened(err.Error()), "", factsOf(err, origin)}
-}
-
-// modelState is a state of the reference: the number of the state before it, and the call that leads from there.
-type modelState struct {
-	before int
-	call   call
-}
-
-// model has the states from 1 on. State 0 is a new reference.
-type model []modelState
-
-func (m *model) steps(s *store, at int, calls []call) (any, error) {
-	reference, err := m.restore(s, at)
-	if err != nil {
-		return nil, err
-	}
-	steps := []any{}
-	for _, c := range calls {
-		if verbOf(c.method) != "operation" {
-			c.method = verbOf(c.method)
-		}
-		expected, err := reference.call(c.method, c.args...)
-		if err != nil {
-			return nil, misuse(c.method + " of the Reference: " + err.Error())
-		}
-		*m = append(*m, modelState{at, c})
-		at = len(*m)
-		steps = append(steps, []any{at, encode(expected, s.contract.Binary)})
-	}
-	return steps, nil
-}
-
-func (m model) restore(s *store, at int) (methods, error) {
-	if at == 0 {
-		return s.reference(), nil
-	}
-	state := m[at-1]
-	reference, err := m.restore(s, state.before)
-	if err == nil {
-		_, err = reference.call(state.call.method, state.call.args...)
-	}
-	return reference, err
-}
-
-// reference returns nil if the table has none.
-func (s *store) reference() methods {
-	made, _ := s.methods.call("reference")
-	table, _ := made.(methods)
-	return table
 }

@@ -35,6 +35,10 @@ type Contract struct {
 	Watch            []string `json:"watch"`
 	Untested         []string `json:"untested"`
 
+	Offsets     string `json:"offsets,omitempty"`      // of a log: dense, sparse or none
+	Retention   bool   `json:"retention,omitempty"`    // it may drop its oldest records at any time
+	SingleTopic bool   `json:"single_topic,omitempty"` // it ignores the name of the topic
+
 	// DetectsCorruption has shell patterns for the names of the files in which the store detects any damage.
 	DetectsCorruption []string `json:"detects_corruption,omitempty"`
 

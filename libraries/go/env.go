@@ -18,6 +18,7 @@ type Env struct {
 	movesClock bool
 	offset     atomic.Int64 // of the clock, as a Duration
 	kept       keptResults  // they outlast a reopening
+	reference  openReference
 
 	nodes      *nodeSet // set by Nodes
 	network    *network // once they have begun to start

@@ -4,6 +4,7 @@ package causalcheck
 
 import (
 	"encoding/json"
+	"fmt"
 	"sort"
 	"strings"
 )
@@ -36,7 +37,7 @@ func (m methods) verbs() []string {
 	names := []string{}
 	for name := range m {
 		switch verbOf(name) {
-		case "close", "connect", "token", "namespace", "operation", "reference":
+		case "close", "connect", "token", "namespace", "operation", "generate", "reference":
 		default:
 			names = append(names, name)
 		}
@@ -96,6 +97,7 @@ func (t Table[K, V]) methods() methods {
 	t.addBulkVerbs(m)
 	t.addHandleVerbs(m)
 	t.addQueueVerbs(m)
+	t.addLogVerbs(m)
 	m.addAction("sync", t.Sync)
 	m.addAction("maintain", t.Maintain)
 	m.add("maintain", t.MaintainNode != nil, func(a Args) (any, error) { return nil, t.MaintainNode(a.Int(0)) })
@@ -107,6 +109,9 @@ func (t Table[K, V]) methods() methods {
 	}
 	for name, operation := range t.Operations {
 		m.add("operation."+name, operation.Run != nil, operation.call)
+		for place, param := range operation.Params {
+			m.add(fmt.Sprint("generate.", place, ".", name), param.generate != nil, Operation{Run: param.generate}.call)
+		}
 	}
 	return m
 }
@@ -195,6 +200,28 @@ func (t *Table[K, V]) addQueueVerbs(m methods) {
 	m.add("length", t.Length != nil, func(Args) (any, error) { return t.Length() })
 }
 
+func (t *Table[K, V]) addLogVerbs(m methods) {
+	topic := func(a Args) K { return decode[K](a[0]) }
+	m.add("commit", t.CommitRecord != nil, func(a Args) (any, error) { return t.CommitRecord(topic(a), decode[V](a[1])) })
+	m.add("commitMany", t.CommitMany != nil, func(a Args) (any, error) { return t.CommitMany(topic(a), mapped(a[1].([]any), decode[V])) })
+	m.add("read", t.Read != nil, func(a Args) (any, error) { return recordsResult(t.Read(topic(a))) })
+	m.add("readFrom", t.ReadFrom != nil, func(a Args) (any, error) { return recordsResult(t.ReadFrom(topic(a), a.int64(1))) })
+	m.add("trim", t.Trim != nil, func(a Args) (any, error) { return nil, t.Trim(topic(a), a.int64(1)) })
+	m.add("truncate", t.Truncate != nil, func(a Args) (any, error) { return nil, t.Truncate(topic(a), a.int64(1)) })
+	m.add("commitOffset", t.CommitOffset != nil, func(a Args) (any, error) { return nil, t.CommitOffset(topic(a), a.int64(1)) })
+	m.add("committedOffset", t.CommittedOffset != nil, func(a Args) (any, error) {
+		offset, found, err := t.CommittedOffset(topic(a))
+		if !found {
+			return nil, err
+		}
+		return offset, err
+	})
+	m.add("subscribe", t.Subscribe != nil, func(a Args) (any, error) {
+		to := Watcher[K, V]{a[1].(*subscription)}
+		return t.Subscribe(topic(a), func(record V) { to.Notify(Change[K, V]{Key: topic(a), Value: record}) })
+	})
+}
+
 func (t *Table[K, V]) transact(steps []Step[K, V]) (any, error) {
 	results, err := t.Transact(steps)
 	if err != nil {
@@ -243,6 +270,8 @@ type description struct {
 	methods    methods
 	contract   Contract
 	operations object // the kinds of the arguments of each
+	readOnly   []string
+	makesIDs   []string
 	hasTokens  bool
 	table      any
 }
@@ -253,14 +282,23 @@ func erased[K, V Data](open func(*Env) (Table[K, V], error)) opener {
 	return func(env *Env) (description, error) {
 		table, err := open(env)
 		err = firstError(err, table.checkNodeWays())
-		operations := object{}
+		d := description{contract: table.Contract, operations: object{}, hasTokens: table.ConnectWithToken != nil, table: table}
 		for name, operation := range table.Operations {
-			operations[name] = mapped(operation.Params, func(param Param) any { return param.kind })
+			d.operations[name] = mapped(operation.Params, func(param Param) any { return param.kind })
+			if operation.ReadOnly {
+				d.readOnly = append(d.readOnly, name)
+			}
+			if operation.MakesID {
+				d.makesIDs = append(d.makesIDs, name)
+			}
 		}
+		sort.Strings(d.readOnly)
+		sort.Strings(d.makesIDs)
 		called := table
 		if table.Contract.StableResults {
 			called = table.keeping(&env.kept)
 		}
-		return description{called.methods(), table.Contract, operations, table.ConnectWithToken != nil, table}, err
+		d.methods = called.methods()
+		return d, err
 	}
 }

@@ -41,6 +41,7 @@ type request struct {
 	CallTimeout                    int64 `json:"call_timeout_ms"`
 	Deadline                       int64 `json:"deadline_ms"`
 	State                          int
+	Choices                        [][]int
 	API                            *struct {
 		Options map[string]int
 		Prefix  string
@@ -207,7 +208,7 @@ func (s *server) perform(client string, r *request) (object, error) {
 			return s.store.network.answer(r.Steps.([]any), time.Duration(r.Deadline)*time.Millisecond), nil
 		}
 	case "model":
-		steps, err := s.model.steps(s.store, r.State, r.Calls)
+		steps, err := s.store.env.reference.steps(s.store, r)
 		return object{"api": object{"steps": steps}}, err
 	case "commit":
 		return nil, s.commit(client, r)

@@ -69,6 +69,8 @@ func (s *store) call(c call) (any, error) {
 	case "wait":
 		s.env.wait(c.args.duration(0))
 		return nil, nil
+	case "generate":
+		return s.root.methods.call(c.method, c.args...)
 	case "reconnect":
 		return s.reconnect(c.client, c.args.String(0))
 	case "close":
@@ -81,7 +83,7 @@ func (s *store) call(c call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if verb := verbOf(c.method); verb == "watch" || verb == "watchPrefix" {
+	if verb := verbOf(c.method); verb == "watch" || verb == "watchPrefix" || verb == "subscribe" {
 		return nil, s.addWatch(c, table)
 	}
 	return s.callTable(c, table)

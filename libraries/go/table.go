@@ -28,7 +28,7 @@ var (
 type Data interface{ ~string | ~[]byte }
 
 // Table lists what a store, connection, namespace, snapshot or transaction can do. Nil fields are not called.
-// A store needs Put and Get, Enqueue and Dequeue, or Operations. docs/reference/tables.md defines each verb.
+// A store needs Put and Get, Enqueue and Dequeue, CommitRecord and Read, or Operations. docs/reference/tables.md defines each verb.
 type Table[K, V Data] struct {
 	Put         func(K, V) error
 	Get         func(K) (value V, found bool, err error)
@@ -86,12 +86,22 @@ type Table[K, V Data] struct {
 	Nack    func(receipt any) error
 	Length  func() (int, error)
 
+	CommitRecord    func(topic K, record V) (offset int64, err error)
+	CommitMany      func(topic K, records []V) (first int64, err error)
+	Read            func(topic K) ([]Record[V], error)
+	ReadFrom        func(topic K, offset int64) ([]Record[V], error)
+	Trim            func(topic K, before int64) error
+	Truncate        func(topic K, from int64) error
+	CommitOffset    func(topic K, offset int64) error
+	CommittedOffset func(topic K) (offset int64, found bool, err error)
+	Subscribe       func(topic K, deliver func(V)) (stop func() error, err error) // from the first record on
+
 	// Ways has further implementations of verbs, by a name of your choice. A map has no order, so put the first way,
 	// such as the Get that refreshes a key of an LRU cache, into the table itself.
 	Ways map[string]Table[K, V]
 	// Operations are calls of your own. Their results are compared with those of Reference.
 	Operations map[string]Operation
-	// Reference makes a simple, correct implementation of the Operations, and optionally of Put, Get and Delete.
+	// Reference makes a simple, correct implementation of the Operations. Runs mix those with the verbs that it has too.
 	Reference func() Table[K, V]
 
 	// Namespace returns the same verbs for a part of the store with keys of its own.
@@ -184,20 +194,39 @@ type Message[V Data] struct {
 	Receipt any
 }
 
+// Record is a part of a log. Its Offset is ignored if Contract.Offsets is none.
+type Record[V Data] struct {
+	Offset int64
+	Value  V
+}
+
 // Operation is a call of your own. Run returns anything that encoding/json can write.
 type Operation struct {
-	Params []Param
-	Run    func(Args) (any, error)
+	Params   []Param
+	Run      func(Args) (any, error)
+	ReadOnly bool // it changes nothing, so runs call it after each recovery
+	MakesID  bool // it returns an id, in which the store and its Reference may differ
 }
 
 // Param says what an argument of an Operation is drawn from.
-type Param struct{ kind any }
+type Param struct {
+	kind     any
+	generate func(Args) (any, error)
+}
 
 // A key, a value, and the name of the calling client.
-var AnyKey, AnyValue, Caller = Param{"key"}, Param{"value"}, Param{"client"}
+var AnyKey, AnyValue, Caller = Param{kind: "key"}, Param{kind: "value"}, Param{kind: "client"}
 
 // OneOf draws one of the choices.
-func OneOf(choices ...string) Param { return Param{choices} }
+func OneOf(choices ...string) Param { return Param{kind: choices} }
 
 // Between draws a whole number from min to max.
-func Between(min, max int) Param { return Param{object{"min": min, "max": max}} }
+func Between(min, max int) Param { return Param{kind: object{"min": min, "max": max}} }
+
+// ResultOf is what an earlier call of the operation has returned.
+func ResultOf(operation string) Param { return Param{kind: object{"result_of": operation}} }
+
+// Generated draws from a function that returns the same value for the same two numbers. The size goes up to 100.
+func Generated[T any](generate func(seed, size int) T) Param {
+	return Param{"generated", func(a Args) (any, error) { return generate(a.Int(0), a.Int(1)), nil }}
+}

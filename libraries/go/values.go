@@ -145,6 +145,10 @@ func rowsResult[K, V Data](pairs []Pair[K, V], err error) (any, error) {
 	return mapped(pairs, row[K, V]), err
 }
 
+func recordsResult[V Data](records []Record[V], err error) (any, error) {
+	return mapped(records, func(record Record[V]) any { return []any{record.Offset, stored(record.Value)} }), err
+}
+
 func moveResult[K, V Data](pair *Pair[K, V], err error) (any, error) {
 	if pair == nil || err != nil {
 		return nil, err

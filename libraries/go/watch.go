@@ -201,9 +201,21 @@ func (w *watch) awaits(key string, value any) bool {
 	return !w.hasTimedOut && w.current != nil && w.current.ended == nil && w.latest[key] != value
 }
 
+// readLatest returns the value of a key, or the last record of a topic.
+func (w *watch) readLatest(table methods, key string) (any, error) {
+	if verbOf(w.opening.method) != "subscribe" {
+		return table.call(table.anyWay("get"), key)
+	}
+	read, err := table.call(table.anyWay("read"), key)
+	if rows, _ := read.([]any); len(rows) > 0 {
+		return rows[len(rows)-1].([]any)[1], err
+	}
+	return nil, err
+}
+
 // catchUp waits until the last notification of key has the value that a read returns.
 func (w *watch) catchUp(table methods, key string) (any, error) {
-	value, err := table.call(table.anyWay("get"), key)
+	value, err := w.readLatest(table, key)
 	if err != nil {
 		return nil, err
 	}

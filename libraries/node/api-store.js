@@ -41,6 +41,10 @@ function functionOf(table, method) {
   if (typeof own === 'function') return own;
   const [verb, way] = partsOf(method);
   if (verb === 'operation') return table.operations?.[way ?? '']?.run;
+  if (verb === 'generate') {
+    const [place, name] = partsOf(way ?? '');
+    return table.operations?.[name ?? '']?.args[place];
+  }
   const ways = table[verb];
   if (typeof ways !== 'object' || ways === null) return undefined;
   return way !== undefined ? ways[way] : Object.values(ways)[0];
@@ -155,12 +159,14 @@ class OpenStore {
     const args = this.encoder.hasBytes ? withBytes(given) : given;
     const watch = typeof on === 'number' && this.#watches.get(on);
     if (watch) return this.#callWatch(watch, method, args[0]);
-    if (returns === 'h' && method.startsWith('watch')) return this.#watch(new Watch(client, method, args[0], this.encoder, this.contract), Number(handle));
+    if (returns === 'h' && /^(watch|subscribe)/.test(method)) {
+      return this.#watch(new Watch(client, method, args[0], this.encoder, this.contract), Number(handle));
+    }
     if (returns === 'h') this.#openers.set(Number(handle), client);
     if (typeof on === 'number') return this.#callHandle(client, method, returns, args, on, handle);
     if (method === 'wait') return (this.prefix ? clock.sleep(args[0]) : clock.wait(args[0], args[1])).then(() => null);
     if (method === 'reconnect') return this.#reconnect(client, args[0]);
-    if (method === 'getAt') return this.#callTable(this.table, method, returns, args);
+    if (method === 'getAt' || method.startsWith('generate')) return this.#callTable(this.table, method, returns, args);
     if (method === 'reopen') return this.reopen().then(() => null);
     if (method === 'close.store') return this.close().then(() => null);
     if (method === 'close.whileBusy') return this.#closeWhileBusy();
@@ -243,7 +249,7 @@ class OpenStore {
   async #watch(watch, handle) {
     const table = await this.tableFor(watch.client, null), subscribe = functionOf(table, watch.method);
     if (!subscribe) return SKIPPED;
-    await watch.subscribe(subscribe.bind(table), functionOf(table, 'get').bind(table));
+    await watch.subscribe(subscribe.bind(table), (key) => this.#latest(table, watch, key));
     if (handle === undefined) return null;
     await this.#watches.get(handle)?.close();
     this.#watches.set(handle, watch);
@@ -256,8 +262,14 @@ class OpenStore {
     if (method === 'close') return watch.close().then(() => null);
     if (method === 'resume') return watch.canResume ? this.#watch(watch) : SKIPPED;
     if (method !== 'catchUp') return SKIPPED;
-    const table = await this.tableFor(watch.client, null);
-    return watch.catchUp(key, await functionOf(table, 'get').call(table, key));
+    return watch.catchUp(key, await this.#latest(await this.tableFor(watch.client, null), watch, key));
+  }
+
+  /** The value of a key, or the last record of a topic. @param {Table} table @param {Watch} watch @param {unknown} key */
+  async #latest(table, watch, key) {
+    if (!watch.isOfLog) return functionOf(table, 'get').call(table, key);
+    const last = (await this.#callTable(table, 'read', 'l', [key])).at(-1);
+    return Array.isArray(last) ? last[1] : last;
   }
 
   /**

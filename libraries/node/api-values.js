@@ -78,7 +78,7 @@ class Encoder {
 
   /** @param {string} method @param {any} items @param {unknown[]} [taken] @returns {unknown[] | Promise<unknown[]>} */
   #list(method, items, taken) {
-    const hasValues = /^(getMany|hasMany|values)/.test(method);
+    const hasValues = /^(getMany|hasMany|values|read)/.test(method);
     /** @type {unknown[]} */
     const all = [];
     const add = (/** @type {unknown} */ item) => {

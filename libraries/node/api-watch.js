@@ -23,12 +23,13 @@ class Watch {
   #wake = () => {};
 
   /**
-   * @param {string} client @param {string} method @param {unknown} target its key or prefix
+   * @param {string} client @param {string} method @param {unknown} target its key, prefix or topic
    * @param {InstanceType<typeof import('./api-values.js').Encoder>} encoder @param {import('./api').Contract} contract
    */
   constructor(client, method, target, encoder, contract) {
     this.client = client;
     this.method = method;
+    this.isOfLog = method.startsWith('subscribe');
     this.target = target;
     this.encoder = encoder;
     this.promised = Array.isArray(contract.watch) ? contract.watch : ['complete'];
@@ -52,7 +53,9 @@ class Watch {
       else (Array.isArray(first) ? first : [[first, ...rest]]).forEach((change, i) => this.#note(change, i > 0, Boolean(own.isClosed), get));
       this.#wake();
     };
-    own.stop = await watch(this.target, notify, ...(this.canResume ? [this.#revision] : []));
+    /** @param {unknown} record @param {unknown} [offset] */
+    const deliver = (record, offset) => (record instanceof Error ? notify(record) : notify(this.target, record, offset));
+    own.stop = await watch(this.target, this.isOfLog ? deliver : notify, ...(this.canResume ? [this.#revision] : []));
     this.#subscription = own;
   }
 

@@ -25,7 +25,7 @@ export interface Cursor {
 }
 
 /** Its reads show its own writes. `commit` and `rollback` end it, even if they throw. */
-export interface Transaction extends Omit<Verbs, 'put' | 'begin' | 'snapshot'> {
+export interface Transaction extends Omit<Verbs, 'put' | 'begin' | 'snapshot' | 'commit'> {
   put(key: Key, value: Value): unknown;
   /** Throws unless all steps that succeeded have taken effect. */
   commit(): unknown;
@@ -95,6 +95,12 @@ export interface Contract {
   updates_keep_ttl?: boolean;
   queue?: 'fifo' | 'any';
   duplicates?: boolean;
+  /** The offsets of a log grow by one, only grow, or are not returned. */
+  offsets?: 'dense' | 'sparse' | 'none';
+  /** The log may drop its oldest records at any time. */
+  retention?: boolean;
+  /** The store is one log, and ignores the name of the topic. */
+  single_topic?: boolean;
   redelivery_ms?: number;
   lag_ms?: number;
   /** Shell patterns for the names of the files in which the store detects any damage. */
@@ -111,15 +117,22 @@ export interface Contract {
 
 /** A call of your own. */
 export interface Operation {
-  /** What each argument is drawn from. 'client' is the name of the caller, and an array lists choices. */
-  args?: ('key' | 'value' | 'client' | unknown[] | {min: number, max: number})[];
+  /**
+   * What each argument is drawn from. 'client' is the name of the caller, and an array lists choices. `result_of` names the operation
+   * whose earlier result it is. A function returns the same value for the same two numbers; the size goes up to 100.
+   */
+  args?: ('key' | 'value' | 'client' | unknown[] | {min: number, max: number} | {result_of: string} | ((seed: number, size: number) => unknown))[];
   /** Throw `Rejected` where the call does not apply and has no effect. */
   run(...args: any[]): unknown;
-  /** Changes `state` as the call does, and returns what the call has to return. Not needed with a `reference`. */
+  /** Changes `state` as the call does, and returns its result or throws `Rejected`. Not needed with a `reference`. */
   model?(state: any, ...args: any[]): unknown;
+  /** It changes nothing, so runs call it after each recovery. */
+  read_only?: boolean;
+  /** It returns an id, in which the store and the model may differ. */
+  makes_id?: boolean;
 }
 
-/** What a store offers. It needs put and get, enqueue and dequeue, or operations. Any function may be async. */
+/** What a store offers. It needs put and get, enqueue and dequeue, commit and read, or operations. Any function may be async. */
 export interface Verbs<K = Key, V = Value> {
   put?: Ways<(key: K, value: V) => unknown>;
   get?: Ways<(key: K) => unknown>;
@@ -186,10 +199,26 @@ export interface Verbs<K = Key, V = Value> {
   nack?: Ways<(message: any) => unknown>;
   length?: Ways<() => Soon<number>>;
 
+  /** Appends a record to a log, and returns its offset. */
+  commit?: Ways<(topic: K, record: V) => unknown>;
+  /** Returns the offset of the first record. */
+  commitMany?: Ways<(topic: K, records: V[]) => unknown>;
+  /** Returns the records, or [offset, record] pairs. */
+  read?: Ways<(topic: K) => Rows>;
+  readFrom?: Ways<(topic: K, offset: number) => Rows>;
+  /** Allows the log to drop the records before the offset. */
+  trim?: Ways<(topic: K, offset: number) => unknown>;
+  /** Removes the records from the offset on. */
+  truncate?: Ways<(topic: K, offset: number) => unknown>;
+  commitOffset?: Ways<(topic: K, offset: number) => unknown>;
+  committedOffset?: Ways<(topic: K) => unknown>;
+  /** Delivers all records from the first on, and returns a function that ends that. */
+  subscribe?: Ways<(topic: K, deliver: (record: V | Error, offset?: number) => void) => unknown>;
+
   operations?: Record<string, Operation>;
-  /** The first state of the operations' models, as plain data. By default a Map, on which put, get and delete act too. */
+  /** The first state of the operations' models, as plain data. By default a Map, on which the simple verbs of a map act too. */
   model?(): unknown;
-  /** In place of models: makes another implementation, with a method for each operation, and put, get and delete if offered. */
+  /** In place of models: makes another implementation, with a method for each operation, or another table. Its verbs mix with the operations. */
   reference?(): unknown;
 
   /** The same verbs for a part of the store with keys of its own. */
@@ -314,6 +343,10 @@ export interface Environment extends Points {
   devices<Backend extends object>(backend: Backend, start: (device: Device<Backend>) => Soon<Verbs<any, any>>, contract?: Contract): Promise<Verbs>;
   /** This run's choice for an option of the store. The first one is its default. */
   draw<T>(name: string, choices: readonly T[]): T;
+  /** For a model or reference: any number below `count`. The store may do what the model does for any of them. */
+  choose(count: number): number;
+  /** For a model or reference: true only for a call that a fault may have ended here. The model then returns at once. */
+  interrupted(): boolean;
   /** An empty directory for this run. */
   readonly folder: string;
   /** A new name for this run, for a table, queue or prefix on a server. */

@@ -10,7 +10,7 @@ const base = require('./causalcheck.js');
 const clock = require('./api-clock.js');
 const {devices} = require('./api-devices.js');
 const {Skip, errorFields, factsOf, failsTest, strays, markOutput} = require('./api-errors.js');
-const {OwnModel, hasMap} = require('./api-model.js');
+const {OwnModel, choose, modelVerbs} = require('./api-model.js');
 const {Network} = require('./api-network.js');
 const {points} = require('./api-points.js');
 const {replaceFunctions, runtime} = require('./api-runtime.js');
@@ -41,6 +41,9 @@ const sourceOf = (functions) => functions.join('\n\n').replace(/^ *(usedHelpers.
 /** Whether `connect` has a second parameter. Its length does not count one with a default. @param {Function} connect */
 const takesToken = (connect) => connect.length > 1 || /^[^(=]*\(\s*[\w$]+\s*,\s*[^\s)]/.test(String(connect).replace(/\/\*.*?\*\//gs, ''));
 
+/** @param {unknown} argument of an operation */
+const kindOf = (argument) => (typeof argument === 'function' ? 'generated' : argument);
+
 /** What depends on the options. @param {Table} table */
 function offerOf(table) {
   const isPlain = typeof table === 'object' && table !== null && [Object.prototype, null].includes(Object.getPrototypeOf(table));
@@ -52,11 +55,17 @@ function offerOf(table) {
     throw new TypeError(`${name} has to be a function, or an object of functions; declarations belong into contract`);
   });
   const operations = Object.entries(table.operations ?? {}).map(([name, {args = [], run, model}]) => {
-    if (typeof run === 'function' && (model || table.reference)) return [name, args];
+    if (typeof run === 'function' && (model || table.reference)) return [name, args.map(kindOf)];
     throw new TypeError(`the operation ${name} needs run, and a model or a reference`);
   });
+  /** @param {string} field */
+  const namesWith = (field) => {
+    const names = operations.map(([name]) => name).filter((name) => table.operations[name][field]);
+    return names.length > 0 ? names : undefined;
+  };
   return {verbs, contract: table.contract ?? {}, operations: Object.fromEntries(operations), namespaces: Boolean(table.namespace),
-          acks: Boolean(table.ack), reference: Boolean(table.reference), model_has_map: hasMap(table), connects: Boolean(table.connect),
+          read_only: namesWith('read_only'), makes_ids: namesWith('makes_id'),
+          acks: Boolean(table.ack), reference: Boolean(table.reference), connects: Boolean(table.connect),
           tokens: table.connect ? takesToken(table.connect) : undefined};
 }
 
@@ -179,6 +188,8 @@ class ApiAdapter {
       },
       /** @type {(object: any, methods: any) => any} */
       gated: (object, methods) => (this.isSimulated ? require('./simulation.js').gated(object, methods) : object),
+      choose,
+      interrupted: () => choose(0) === 1,
       buggify: points.buggify.bind(points),
       sometimes: points.sometimes.bind(points),
       get s3() {
@@ -221,7 +232,7 @@ class ApiAdapter {
     return Object.assign(network, {offer: {...offerOf(table), network: {nodes: network.nodes.length}, checks_events: true}});
   }
 
-  /** Returns the fields of a warning if that fails: the next run has another store. @param {OpenStore | Network} [store] */
+  /** Returns the fields of a warning if that fails: the next run has another store. @param {OpenStore | Network | OwnModel} [store] */
   async #close(store) {
     try {
       this.isClosing = true;
@@ -297,13 +308,13 @@ class ApiAdapter {
     const disposable = this.isDisposable;
     const forgets = contract.evicts || contract.capacity !== undefined;
     const {hello} = new base._Adapter(plainStoreOf(table), {...(forgets && {keeps: 'cache'}), ...this.declaration});
-    const cascade = takesCascade(table);
+    const cascade = takesCascade(table), model_verbs = await modelVerbs(table, offer.verbs);
     await this.#close(store);
     this.#removeFolders();
     const helpers = Object.fromEntries([...usedHelpers].map(([name, functions]) => [name, sourceOf(functions)]));
     return {...hello, near_misses: undefined, ...(this.isInFolder && {folder: true, closes: true, remounts: true}),
             served_by: {...base._servedBy('api', table), helpers},
-            api: {...offer, options: this.#options, disposable, probes: true, overlaps: true, cascade,
+            api: {...offer, model_verbs, options: this.#options, disposable, probes: true, overlaps: true, cascade,
                   clock: clock.isInstalled(), closes_store: Boolean(table.close), stretches: 'overlapping',
                   bursts: true, nests: true, drains: false, reads_nodes: true, points: true,
                   s3: this.#s3Name ? true : undefined}};
@@ -314,12 +325,12 @@ class ApiAdapter {
   }
 
   async #endRun() {
-    const store = this.#store, plain = this.#plain;
+    const store = this.#store, model = this.#model, plain = this.#plain;
     this.#store = this.#model = this.#plain = undefined;
     points.endRun();
     await plain?.answer({id: 0, op: 'shutdown'});
     strays.listeners.clear();
-    const warning = await this.#close(store);
+    const ofModel = await this.#close(model), warning = await this.#close(store) ?? ofModel;
     clock.rewind();
     try {
       this.#removeFolders();
@@ -363,7 +374,7 @@ class ApiAdapter {
         return /** @type {any} */ (store).perform(request.steps, request.deadline_ms);
       case 'model':
         this.#model ??= new OwnModel(store.table, store.encoder);
-        return {api: {steps: await this.#model.steps(request.state, request.calls)}};
+        return {api: {steps: await this.#model.steps(request.state, request.calls, request.choices)}};
       case 'open':
         return store.openSession(request.session, request.client.split('~')[0]);
       case 'close':

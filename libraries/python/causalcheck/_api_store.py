@@ -94,6 +94,9 @@ def function_of(table: Any, method: str) -> Any:
     verb, way = _parts(method)
     if verb == "operation":
         return table.get("operations", {}).get(way, {}).get("run")
+    if verb == "generate":
+        place, _, name = way.partition(".")
+        return table["operations"][name]["args"][int(place)]
     found = (table.get(verb) or table.get(method.partition(".")[0])) if type(table) is dict else getattr(table, verb, None)
     if type(found) is not dict:
         return None if way else found
@@ -115,7 +118,7 @@ def with_bytes(value: Any) -> Any:
     return bytes.fromhex(value["$bytes"]) if "$bytes" in value else {name: with_bytes(one) for name, one in value.items()}
 
 
-def _as_steps(steps: list[_Json]) -> list[tuple[Any, ...]]:
+def as_steps(steps: list[_Json]) -> list[tuple[Any, ...]]:
     """("put", key, value), ("get", key), ("scan", range) and so on."""
     return [(step["op"], *(step[name] for name in ("key", "range", "value") if name in step)) for step in steps]
 
@@ -154,7 +157,7 @@ class Encoder:
     def rows(self, method: str, items: Any) -> list[Any]:
         if not isinstance(items, Iterable) or isinstance(items, (str, bytes)):
             raise AdapterError(f"{method} has to return a list or an iterator")
-        encode: Any = self.value if method.startswith(("getMany", "hasMany", "values")) else self.row
+        encode: Any = self.value if method.startswith(("getMany", "hasMany", "values", "read")) else self.row
         rows = [*map(encode, itertools.islice(items.items() if isinstance(items, Mapping) else items, _ITEMS_MAX))]
         if len(rows) == _ITEMS_MAX:
             raise OverflowError("the listing does not end")
@@ -277,7 +280,7 @@ class OpenStore:
             arguments = with_byte_keys(self.table, method, arguments)
         if on in self.watches:
             return await self.call_watch(self.watches[on], method, arguments)
-        if _parts(method)[0] in ("watch", "watch_prefix"):
+        if _parts(method)[0] in ("watch", "watch_prefix", "subscribe"):
             return await self.subscribe(Watch(self, client, method, arguments[0]), handle)
         if returns == "h":
             self.openers[handle] = client
@@ -290,7 +293,7 @@ class OpenStore:
             return None
         if method == "reconnect":
             return await self.reconnect(client, arguments[0])
-        if method == "getAt":
+        if method.startswith(("getAt", "generate")):
             return await self.call_table(self.table, method, returns, arguments)
         if method == "reopen":
             await self.close()
@@ -317,7 +320,7 @@ class OpenStore:
         if function is None:
             return SKIPPED
         if method.startswith(("batch", "transact")):
-            arguments = [_as_steps(arguments[0])]
+            arguments = [as_steps(arguments[0])]
         result = await self.settled(function(*arguments))
         if returns == "-":
             return None
@@ -405,8 +408,11 @@ class OpenStore:
         if method == "notifications":
             return watch.notifications()
         if method == "catchUp":
-            get = function_of(await self.table_for(watch.client, None), "get")
-            return watch.catch_up(arguments[0], await self.settled(get(arguments[0])))
+            table = await self.table_for(watch.client, None)
+            if not watch.is_of_log:
+                return watch.catch_up(arguments[0], await self.settled(function_of(table, "get")(arguments[0])))
+            last = [None, *await self.call_table(table, "read", "l", arguments)][-1]
+            return watch.catch_up(arguments[0], last[1] if isinstance(last, list) else last)
         if method == "close":
             watch.close()
             return None

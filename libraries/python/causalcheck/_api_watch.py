@@ -31,10 +31,11 @@ class _Subscription:
 
 
 class Watch:
-    """`target` is its key or prefix. The store may notify it from any thread."""
+    """`target` is its key, prefix or topic. The store may notify it from any thread."""
 
     def __init__(self, store: OpenStore, client: str, method: str, target: object) -> None:
         self.store, self.client, self.method, self.target = store, client, method, target
+        self.is_of_log = method.startswith("subscribe")
         self.promised = ("complete",) if store.contract.get("watch") is None else store.contract["watch"]
         delivers = "complete" in self.promised or "latest" in self.promised
         self.lag_ms = store.contract.get("lag_ms") or (_PROMISED_LAG_MS if delivers else _UNPROMISED_LAG_MS)
@@ -57,7 +58,11 @@ class Watch:
             elif own.ended is None:
                 self.note(first if isinstance(first, list) else [(first, *rest)], own.is_closed, get)
 
-        own.stop = self.store.awaited(watch(self.target, notify, *([] if self.revision is None else [self.revision])))
+        def deliver(record: object, offset: object = None) -> None:
+            notify(record if isinstance(record, BaseException) else self.target, record, offset)
+
+        after = [] if self.revision is None else [self.revision]
+        own.stop = self.store.awaited(watch(self.target, deliver if self.is_of_log else notify, *after))
         self.subscription = own
 
     def note(self, changes: list[Any], is_late: bool, get: Callable[[object], object]) -> None:

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar, cast
 from . import Rejected, Undecodable, _Adapter, _Caller, _check_options, _is_async_function, _Json, _print_error, _served_as, _Session
 from ._api_errors import LANGUAGE_ERRORS, Outcomes, error_fields, facts_of, note_loop_error, note_thread_error, take_unhandled, text_of
 from ._api_keys import has_byte_keys, keys_as_bytes
-from ._api_model import OwnModel, has_map
+from ._api_model import Choices, OwnModel
 from ._api_node import Invariant, Node, Nodes
 from ._api_points import points
 from ._api_store import MISSING, Clock, OpenStore, Table, blocking, camel_case, connect_arguments, function_of
@@ -90,6 +90,16 @@ class Environment:
         return cast("_T", gated(inner, **methods))
 
     @staticmethod
+    def choose(count: int) -> int:
+        """For a model or reference: any number below `count`. The store may do what the model does for any of them."""
+        return Choices.choose(count)
+
+    @staticmethod
+    def interrupted() -> bool:
+        """For a model or reference: true only for a call that a fault may have ended here. The model then returns at once."""
+        return Choices.choose(0) == 1
+
+    @staticmethod
     def buggify(name: str) -> bool:
         """Usually false. When the test makes it true, the store takes a rare path, such as failing this write. See docs/guide/points.md."""
         return points.buggify(name)
@@ -132,9 +142,12 @@ def _offer_of(table: Table) -> _Json:
     for field in ("atomic", "exact_expiry"):
         if isinstance(contract.get(field), (list, tuple)):
             contract[field] = [*map(camel_case, contract[field])]
-    return {"verbs": verbs, "contract": contract, "operations": {name: one.get("args", []) for name, one in operations.items()},
+    kinds = {name: ["generated" if callable(kind) else kind for kind in one.get("args", [])] for name, one in operations.items()}
+    return {"verbs": verbs, "contract": contract, "operations": kinds,
+            "read_only": [name for name, one in operations.items() if one.get("read_only")] or None,
+            "makes_ids": [name for name, one in operations.items() if one.get("makes_id")] or None,
             "namespaces": bool(table.get("namespace")), "acks": bool(table.get("ack")), "reference": bool(table.get("reference")),
-            "model_has_map": has_map(table), "connects": bool(table.get("connect")), "byte_keys": has_byte_keys(contract),
+            "connects": bool(table.get("connect")), "byte_keys": has_byte_keys(contract),
             "tokens": len(connect_arguments(table, "A", "token")) == 2 if table.get("connect") else None}
 
 
@@ -310,16 +323,21 @@ class _ApiAdapter(_Adapter):
         served_by = _served_as("api", offer["connects"], self.call.is_driven or any(map(_is_async_function, store.table.values())))
         served_by["helpers"] = {helper.__name__: _source_of(helper) for helper in _used_helpers}
         self.open_store = store
+        if offer["operations"]:
+            self.model = OwnModel(store)
+            offer["model_verbs"] = self.model.verbs(offer["verbs"])
         self.end_run()
         return {**self.hello, "near_misses": None, "served_by": served_by, "api": offer}
 
     def close_store(self, store: OpenStore | None) -> None:
-        network, self.network = self.network, None
+        network, model, self.network, self.model = self.network, self.model, None, None
         try:
             if network:
                 network.close()
             elif store:
                 blocking(store.close())
+            if model:
+                model.close()
         except Outcomes.caught as error:  # the next run has another store
             self.warning = error_fields(error)
             self.warning["text"] = "closing the store of a run failed: " + self.warning["text"]
@@ -335,7 +353,7 @@ class _ApiAdapter(_Adapter):
         super().end_run()
         for thread in threads:  # they close their connections
             thread.shutdown()
-        self.open_store = self.model = None
+        self.open_store = None
         self.owners = {}
         self.close_store(store)
         while self.folders:
@@ -386,7 +404,7 @@ class _ApiAdapter(_Adapter):
             return super().perform(request, key)
         if op == "model":
             self.model = self.model or OwnModel(store)
-            return {"api": {"steps": self.model.steps(request["state"], request["calls"])}}
+            return {"api": {"steps": self.model.steps(request["state"], request["calls"], request["choices"])}}
         _, method, _, arguments, *_ = request["calls"][0]
         for number, session in list(self.sessions.items()):  # a connection is closed by its own thread
             ends = method == "reopen" or not request["session"] or (method == "reconnect" and session.client == arguments[0])

@@ -1,6 +1,5 @@
 //! Opens and closes the store of each run, and describes it to the program.
 
-use crate::calls::Model;
 use crate::debugging::mark_output;
 use crate::env::{first_s3_name, fresh_name};
 use crate::error::{misuse, Result};
@@ -8,6 +7,7 @@ use crate::json::{object, Value};
 use crate::network::Network;
 use crate::panics::error_on_panic;
 use crate::points::{with_points, Points};
+use crate::reference::Reference;
 use crate::store::{Opener, Store, Tokens};
 use crate::{lock, Env, Test};
 use std::collections::BTreeSet;
@@ -21,7 +21,7 @@ pub struct Run<'a> {
     /// With a network, it only describes the table of node 0.
     pub store: Option<Arc<Store<'a>>>,
     pub network: Option<Network<'a>>,
-    pub model: Model,
+    pub reference: Reference,
     id: String,
     folders: Vec<PathBuf>,
     /// The keys of a cascade.
@@ -92,7 +92,7 @@ impl<'a> Adapter<'a> {
         let (test, table, contract) = (self.test, store.table(), &store.contract);
         self.options = Value::Object(lock(&store.env.drawn).clone());
         let api = object! {
-            "options": self.options.clone(), "clock": test.has_clock, "probes": true,
+            "options": self.options.clone(), "clock": test.has_clock, "probes": true, "model_verbs": self.run.reference.verbs(&store)?,
             "disposable": test.is_disposable, "closes_store": table.has("close"),
             "cascade": table.is_map() && contract["ttl_ms"].int() == 0 && matches!(contract["durability"].text(), "" | "write"),
             "overlaps": store.overlaps, "stretches": if store.overlaps { "overlapping" } else { "sequential" },
@@ -187,7 +187,8 @@ impl<'a> Adapter<'a> {
 
     pub fn end_run(&mut self) {
         with_points(Points::end_run);
-        let run = mem::take(&mut self.run);
+        let mut run = mem::take(&mut self.run);
+        self.warn("closing the reference", run.reference.close());
         if let Some(network) = run.network {
             drop(network);
         } else if let Some(store) = run.store {
@@ -212,10 +213,7 @@ impl<'a> Adapter<'a> {
 /// The part of the declaration that may depend on drawn options.
 fn offer(store: &Store) -> Result<Value> {
     let table = store.table();
-    let reference = table.open("reference", &[]).unwrap_or_default();
-    if let Some(name) = table.operations.keys().find(|name| !reference.operations.contains_key(*name)) {
-        return misuse(format!("the operation {name} has to be in the table's reference too"));
-    }
+    let names = |names: &Vec<String>| (!names.is_empty()).then(|| Value::from_iter(names.clone()));
     let listed = ["takes_node", "removes_node"].into_iter().flat_map(|field| store.contract[field].items());
     if table.node_ways != listed.map(|way| way.text().into()).collect() {
         return misuse("maintain_node belongs in exactly those ways that the contract lists in takes_node or removes_node");
@@ -224,7 +222,7 @@ fn offer(store: &Store) -> Result<Value> {
         "verbs": table.verbs(), "contract": store.contract.clone(), "operations": Value::Object(table.operations.clone()),
         "namespaces": table.has("namespace"), "acks": table.has("ack"), "byte_keys": !table.has_text,
         "connects": store.connects, "tokens": store.connects.then(|| table.has("connectWithToken")),
-        "drains": false, "reference": true, "model_has_map": table.is_map() && reference.has("put"),
+        "drains": false, "reference": true, "read_only": names(&table.read_only), "makes_ids": names(&table.makes_ids),
     })
 }
 

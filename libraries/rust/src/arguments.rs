@@ -90,6 +90,10 @@ pub enum Param<'a> {
     Caller,
     OneOf(&'a [&'a str]),
     Between(RangeInclusive<i64>),
+    /// What an earlier call of this operation has returned.
+    ResultOf(&'a str),
+    /// Takes a seed and a size up to 100, and returns the same value for the same two.
+    Generated(fn(u64, usize) -> Value),
 }
 
 impl From<&Param<'_>> for Value {
@@ -100,6 +104,8 @@ impl From<&Param<'_>> for Value {
             Param::Caller => "client".into(),
             Param::OneOf(choices) => (*choices).into(),
             Param::Between(range) => object! {"min": *range.start(), "max": *range.end()},
+            Param::ResultOf(operation) => object! {"result_of": *operation},
+            Param::Generated(_) => "generated".into(),
         }
     }
 }
@@ -143,6 +149,7 @@ macro_rules! decoders {
 
 decoders! {
     [] i64 => |value| value.int(),
+    [] u64 => |value| value.int() as u64,
     [] usize => |value| value.int() as usize,
     [] Duration => |value| Duration::from_millis(value.int() as u64),
     [T: Decode<'a>] Option<T> => |value| value.given().map(T::decode),

@@ -1,9 +1,8 @@
-//! Answers the requests `calls` and `model`.
+//! Answers the request `calls`.
 
 use crate::arguments::Decode;
-use crate::error::{facts_of, status_of, Result};
+use crate::error::{facts_of, status_of};
 use crate::json::{object, Value};
-use crate::methods::{verb_of, Methods};
 use crate::panics::{charge, join, unwind_on_panic};
 use crate::store::{Call, Store};
 use std::collections::BTreeMap;
@@ -127,37 +126,4 @@ fn report(store: &Store, outcomes: Vec<Outcome>) -> Value {
         }));
     }
     object! {"results": encoded(store, results.into()), "problems": problems, "times": times}
-}
-
-/// The states of the reference from 1 on: the number of the state before each, and the call that leads from there.
-/// State 0 is a new reference.
-#[derive(Default)]
-pub struct Model(Vec<(usize, Value)>);
-
-impl Model {
-    pub fn steps(&mut self, store: &Store, request: &Value) -> Result<Value> {
-        let mut at = request["state"].int() as usize;
-        let reference = self.restore(store, at)?;
-        let steps = request["calls"].items().iter().map(|call| {
-            self.0.push((at, call.clone()));
-            at = self.0.len();
-            Ok(Value::List(vec![at.into(), encoded(store, apply(&reference, call)?)]))
-        });
-        steps.collect()
-    }
-
-    fn restore(&self, store: &Store, at: usize) -> Result<Methods> {
-        if at == 0 {
-            return store.table().open("reference", &[]);
-        }
-        let (before, call) = &self.0[at - 1];
-        let reference = self.restore(store, *before)?;
-        apply(&reference, call).and(Ok(reference))
-    }
-}
-
-fn apply(reference: &Methods, call: &Value) -> Result<Value> {
-    let Call { method, arguments, .. } = Call::decode(call);
-    let name = if verb_of(method) == "operation" { method } else { verb_of(method) };
-    reference.value(name, arguments).map_err(|error| format!("{name} of the reference: {error}").into())
 }

@@ -50,6 +50,8 @@ words! {
     Eviction { Lru "lru", Fifo "fifo" }
     /// The order in which a queue delivers.
     QueueOrder { Any "any", Fifo "fifo" }
+    /// Whether the offsets of a log grow by one, only grow, or mean nothing.
+    Offsets { Dense "dense", Sparse "sparse", None "none" }
     /// What the links between nodes promise; see docs/reference/networks.md.
     Links { Datagram "datagram", Ordered "ordered", AtLeastOnce "at-least-once", Reliable "reliable", Fifo "fifo", Tcp "tcp" }
 }
@@ -100,6 +102,9 @@ impl Contract {
         updates_keep_ttl "updates_keep_ttl": bool,
         queue "queue": QueueOrder,
         duplicates "duplicates": bool,
+        offsets "offsets": Offsets,
+        retention "retention": bool,
+        single_topic "single_topic": bool,
         redelivery "redelivery_ms": Duration,
         lag "lag_ms": Duration,
         watch "watch": &[&str],

@@ -34,6 +34,7 @@ mod network;
 mod node;
 mod panics;
 mod points;
+mod reference;
 mod runner;
 mod serve;
 mod store;
@@ -45,12 +46,14 @@ mod world;
 pub use answer::Answer;
 pub use arguments::{Data, Param, Range, Step, StepResult, Write};
 pub use contract::{
-    Claim, Consistency, Contract, Cursors, Dictionary, Durability, Eviction, Fault, FileSystem, Links, QueueOrder, Scope, Values,
+    Claim, Consistency, Contract, Cursors, Dictionary, Durability, Eviction, Fault, FileSystem, Links, Offsets, QueueOrder,
+    Scope, Values,
 };
 pub use env::{Env, S3Access};
 pub use error::{Error, Rejected, Result, Unavailable};
 pub use json::Value;
 pub use node::{Handled, Node, Nodes, Timer};
+pub use reference::{choose, interrupted};
 pub use table::{AnyTable, Exclusive, Later, Shared, Table};
 pub use test::{Test, AUTO_JOBS};
 pub use watch::{Change, Watcher};

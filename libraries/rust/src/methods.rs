@@ -1,9 +1,9 @@
 //! A table without its types, whose verbs are called by their names in the protocol: "get", "get.peek", "operation.lock".
 
 use crate::answer::Attempt;
-use crate::arguments::Input;
+use crate::arguments::{Argument, Input};
 use crate::error::{skipped, Pending, Result};
-use crate::{Nodes, Value, Watcher};
+use crate::{Nodes, Param, Value, Watcher};
 use std::collections::{BTreeMap, BTreeSet};
 
 pub type Method = Box<dyn Fn(&mut Input) -> Result<Reply> + Send + Sync>;
@@ -44,6 +44,9 @@ pub struct Methods {
     pub contract: Value,
     /// The kinds of the arguments of each operation.
     pub operations: BTreeMap<String, Value>,
+    /// Names of operations.
+    pub read_only: Vec<String>,
+    pub makes_ids: Vec<String>,
     /// The ways of `maintain` that take a node.
     pub node_ways: BTreeSet<String>,
     pub is_shared: bool,
@@ -71,6 +74,16 @@ impl Methods {
         }
     }
 
+    pub fn declare_operation(&mut self, name: &str, params: &[Param]) {
+        self.operations.insert(name.into(), params.iter().collect());
+        for (place, param) in params.iter().enumerate() {
+            if let Param::Generated(generate) = *param {
+                let method = move |input: &mut Input| Ok(generate(u64::take_from(input), usize::take_from(input)).into());
+                self.add(format!("generate.{place}.{name}"), Box::new(method));
+            }
+        }
+    }
+
     /// A bare verb also stands for its first way.
     fn find(&self, name: &str) -> Option<&Method> {
         self.functions.get(name).or_else(|| self.functions.get(self.names.iter().find(|way| verb_of(way) == name)?))
@@ -86,7 +99,8 @@ impl Methods {
 
     /// The names that the protocol lists as verbs.
     pub fn verbs(&self) -> Value {
-        const OTHERS: [&str; 7] = ["close", "connect", "connectWithToken", "token", "namespace", "operation", "reference"];
+        const OTHERS: [&str; 8] =
+            ["close", "connect", "connectWithToken", "token", "namespace", "operation", "generate", "reference"];
         self.names.iter().filter(|name| !OTHERS.contains(&verb_of(name))).cloned().collect()
     }
 

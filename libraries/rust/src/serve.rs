@@ -107,7 +107,7 @@ impl<'s, 'e> Server<'s, 'e> {
             }
             "model" => {
                 let store = self.described_store()?;
-                Ok(object! {"api": object! {"steps": self.adapter.run.model.steps(&store, request)?}})
+                Ok(object! {"api": object! {"steps": self.adapter.run.reference.steps(&store, request)?}})
             }
             op => {
                 if op == "calls" && self.store()?.connects {

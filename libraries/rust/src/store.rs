@@ -158,7 +158,8 @@ impl<'a> Store<'a> {
             "reconnect" => self.reconnect(call.client, call.arguments[0].text()).map(Value::from),
             "close" if call.method == "close.store" => self.close().map(Value::from),
             "close" => self.close_while_busy(call.method).map(Value::from),
-            "watch" | "watchPrefix" => self.add_watch(call).map(Value::from),
+            "generate" => self.table().value(call.method, call.arguments),
+            "watch" | "watchPrefix" | "subscribe" => self.add_watch(call).map(Value::from),
             _ => self.keep(call, self.table_for(call.client, call.on)?.start(call.method, call.arguments, call.attempt)?),
         }
     }

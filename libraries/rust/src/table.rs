@@ -11,8 +11,8 @@ use std::time::Duration;
 
 /// What a store, connection, namespace, snapshot, cursor or transaction can do. Only the listed verbs are called.
 ///
-/// A store needs `put` and `get`, `enqueue` and `dequeue`, or operations. docs/reference/tables.md defines each verb.
-/// The table owns its target, and drops it to close it.
+/// A store needs `put` and `get`, `enqueue` and `dequeue`, `commit_record` and `read`, or operations.
+/// docs/reference/tables.md defines each verb. The table owns its target, and drops it to close it.
 #[must_use]
 pub struct Table<A, D: ?Sized = [u8]> {
     target: Arc<A>,
@@ -97,7 +97,19 @@ impl<A: Send + Sync + 'static, D: ?Sized> Table<A, D> {
         verbs(Later(self)).0
     }
 
-    /// Makes a simple, correct implementation of the operations, and optionally of `put`, `get` and `delete`.
+    /// Says that this operation changes nothing, so that runs call it after each recovery.
+    pub fn read_only(mut self, operation: &str) -> Self {
+        self.methods.read_only.push(operation.into());
+        self
+    }
+
+    /// Says that this operation returns an id, in which the store and its reference may differ.
+    pub fn makes_id(mut self, operation: &str) -> Self {
+        self.methods.makes_ids.push(operation.into());
+        self
+    }
+
+    /// Makes a simple, correct implementation of the operations. Runs mix those with the verbs that it has too.
     pub fn reference<T: AnyTable>(self, make: impl Fn() -> T + Send + Sync + 'static) -> Self {
         self.method("reference", move |_, _| Ok(opened(make())))
     }
@@ -166,7 +178,7 @@ macro_rules! verbs {
             params: &[Param],
             f: impl Fn($target, &[Value], Answer<R>) -> Result + Send + Sync + 'static,
         ) -> Self {
-            self.0.methods.operations.insert(name.into(), params.iter().collect());
+            self.0.methods.declare_operation(name, params);
             Self(self.0.verb(&format!("operation.{name}"), move |target, input| {
                 f(target, input.values.as_slice(), answer_to(input, Reply::from)?).map(|()| Reply::Later)
             }))
@@ -181,7 +193,7 @@ macro_rules! verbs {
             params: &[Param],
             f: impl Fn($target, &[Value]) -> Result<R> + Send + Sync + 'static,
         ) -> Self {
-            self.methods.operations.insert(name.into(), params.iter().collect());
+            self.methods.declare_operation(name, params);
             self.verb(&format!("operation.{name}"), move |target, input| f(target, input.values.as_slice()).map(Reply::from))
         }
     };
@@ -283,6 +295,20 @@ verbs! {
     ack "ack" [] (&D) -> (), Value::from;
     nack "nack" [] (&D) -> (), Value::from;
     length "length" [] () -> usize, Value::from;
+
+    /// Appends a record to a topic, and returns its offset.
+    commit_record "commit" [] (&D, &D) -> u64, Value::from;
+    /// Returns the offset of the first record.
+    commit_many "commitMany" [] (&D, Vec<&D>) -> u64, Value::from;
+    /// Returns each record of a topic with its offset.
+    read "read" [V: AsRef<[u8]>] (&D) -> Vec<(u64, V)>, each(record);
+    read_from "readFrom" [V: AsRef<[u8]>] (&D, u64) -> Vec<(u64, V)>, each(record);
+    /// Allows the log to drop the records before the offset.
+    trim "trim" [] (&D, u64) -> (), Value::from;
+    /// Removes the records from the offset on.
+    truncate "truncate" [] (&D, u64) -> (), Value::from;
+    commit_offset "commitOffset" [] (&D, u64) -> (), Value::from;
+    committed_offset "committedOffset" [] (&D) -> Option<u64>, Value::from;
 }
 
 verbs! {
@@ -290,6 +316,8 @@ verbs! {
     /// Returns a function that ends the watch.
     watch "watch" [F: FnOnce() -> Result + Send + 'static] (&D, Watcher) -> F, subscribed;
     watch_prefix "watchPrefix" [F: FnOnce() -> Result + Send + 'static] (&D, Watcher) -> F, subscribed;
+    /// Passes each record of a topic, from the first on, to [`Watcher::deliver`].
+    subscribe "subscribe" [F: FnOnce() -> Result + Send + 'static] (&D, Watcher) -> F, subscribed;
 
     /// Returns the same verbs for a part of the store with keys of its own.
     namespace "namespace" [T: AnyTable] (&str) -> T, opened;
@@ -324,6 +352,10 @@ fn optional(value: Option<impl AsRef<[u8]>>) -> Value {
 
 fn row(pair: (impl AsRef<[u8]>, impl AsRef<[u8]>)) -> Value {
     vec![key(pair.0), bytes(pair.1)].into()
+}
+
+fn record(pair: (u64, impl AsRef<[u8]>)) -> Value {
+    vec![pair.0.into(), bytes(pair.1)].into()
 }
 
 fn step_result(result: StepResult<impl AsRef<[u8]>>) -> Value {

@@ -2,7 +2,7 @@ use crate::byte_keys::key;
 use crate::error::{misuse, Result};
 use crate::json::{object, Value};
 use crate::lock;
-use crate::methods::{bytes, Methods, Reply, Stop};
+use crate::methods::{bytes, verb_of, Methods, Reply, Stop};
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
@@ -27,6 +27,7 @@ pub struct Watcher {
     log: Arc<Mutex<Log>>,
     subscription: usize,
     after: Option<u64>,
+    target: Value,
     /// Set if the watch is `readable`. It is weak because the store holds its watchers.
     table: Weak<Methods>,
 }
@@ -53,6 +54,11 @@ impl Watcher {
     /// Reports that the store has ended the watch, which then owes nothing more.
     pub fn end(&self, reason: impl ToString) {
         lock(&self.log).ended.insert(self.subscription, reason.to_string());
+    }
+
+    /// Reports the next record of a log.
+    pub fn deliver(&self, record: impl AsRef<[u8]>) {
+        self.notify(&[Change { key: self.target.bytes(), value: Some(record.as_ref()), revision: None }]);
     }
 
     /// Reports the changes that came in one message.
@@ -117,7 +123,13 @@ impl Watch {
         self.close()?;
         let subscription = lock(&self.log).subscription;
         let reads = if self.is("readable") { Arc::downgrade(table) } else { Weak::new() };
-        let watcher = Watcher { log: Arc::clone(&self.log), subscription, after: self.revision(), table: reads };
+        let watcher = Watcher {
+            log: Arc::clone(&self.log),
+            subscription,
+            after: self.revision(),
+            target: self.target.clone(),
+            table: reads,
+        };
         if let Reply::Subscribed(stop) = table.call(&self.method, slice::from_ref(&self.target), Some(watcher))? {
             lock(&self.log).stop = Some(stop);
         }
@@ -147,7 +159,10 @@ impl Watch {
 
     /// Waits until the last notification of `key` has the value that a read returns.
     pub fn catch_up(&self, table: &Methods, key: &Value) -> Result<Value> {
-        let value = table.value("get", slice::from_ref(key))?;
+        let value = match verb_of(&self.method) {
+            "subscribe" => table.value("read", slice::from_ref(key))?.items().last().map(|row| row.at(1).clone()).into(),
+            _ => table.value("get", slice::from_ref(key))?,
+        };
         let lag_ms = match self.contract["lag_ms"].int() {
             0 if self.contract["watch"].given().is_none() || self.is("complete") || self.is("latest") => PROMISED_LAG_MS,
             0 => UNPROMISED_LAG_MS,
