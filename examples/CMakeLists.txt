@@ -22,6 +22,12 @@ if(TARGET causalcheck::store_test)
   endif()
 endif()
 
+# A write-ahead log in segments.
+if(TARGET causalcheck::store_test)
+  causalcheck_add_program(NAME wal_test SOURCES wal/wal.h wal/wal_test.cc DEPS causalcheck::store_test GTest::gtest_main)
+  target_include_directories(wal_test PRIVATE ${PROJECT_BINARY_DIR}/header_aliases)
+endif()
+
 # Apache Arrow over the S3 endpoint. Debian has no Arrow, so scripts/s3-libraries names the folder of one.
 set(CAUSALCHECK_ARROW "" CACHE PATH "Where Apache Arrow with S3 is installed, for examples/s3/arrow_test.cc")
 _causalcheck_name_files(s3/arrow_test.cc)
