@@ -58,6 +58,12 @@ class Shared:
         def test_a_watch_resumes_behind_its_revision(self) -> None:
             self.expect("resume")
 
+        def test_a_log(self) -> None:
+            self.expect("topics")
+
+        def test_operations_with_ids_refusals_and_choices(self) -> None:
+            self.expect("tickets")
+
         def test_other_data_are_left_alone(self) -> None:
             self.sh("mkdir data; echo mine >data/a")
             for env, reason in ({}, "declare it disposable"), ({"BUG": "1"}, "not taken as disposable"):

@@ -11,7 +11,7 @@ if(PYTHON_PROGRAM AND NODE_PROGRAM)
   set(any_language README docs/reference/older-adapters docs/reference/tables docs/reference/verb-groups
                    docs/guide/start docs/guide/table docs/guide/consistency docs/guide/failures docs/guide/races
                    docs/guide/networks docs/guide/crashes docs/guide/clusters docs/guide/points docs/guide/s3
-                   docs/spec/table-protocol)
+                   docs/guide/logs docs/guide/operations docs/spec/table-protocol)
 else()
   causalcheck_leave_out_test(manual_README "pages that need python3 and node; scripts/setup ci installs them")
 endif()

@@ -23,14 +23,14 @@ class SuiteTest(ProgramTest):
 
 class Verbs(SuiteTest):
     def test_correct_stores_hold(self) -> None:
-        self.assertIn("[  PASSED  ] 5 tests.", self.gtest("Kv.InMemory:Types.*", 0, 100))
+        self.assertIn("[  PASSED  ] 7 tests.", self.gtest("Kv.InMemory:Types.*", 0, 100))
         self.assertRegex(self.gtest("Kv.InFolder", 0, 40), "checked .*real-time")
 
     def test_each_bug_is_in_the_message(self) -> None:
         for test, bug, text in (("Kv.InMemory", "size", "size() -> 0"), ("Types.NumbersAndBytes", "reverse", "reverse: true"),
                                 ("Types.NumbersAndBytes", "snapshot", "snapshot()"), ("Types.Operations", "limit", ", 9, "),
                                 ("Types.Revisions", "revisions", " breaks: "), ("Types.Cache", "ttl", "putExpiring("),
-                                ("Types.Cache", "watch", "watch(")):
+                                ("Types.Cache", "watch", "watch("), ("Types.Tickets", "reserve", "used up"), ("Types.Log", "backlog", "subscribe(")):
             with self.subTest(bug):
                 self.assertIn(text, self.gtest(test, 1, BUG=bug))
 

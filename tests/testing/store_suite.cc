@@ -268,6 +268,52 @@ CAUSALCHECK_STORE(Types, Operations, {.disposable = true, .events = 10}) {
   return sums_up_to(has_bug("limit") ? 8 : 9).reference([] { return sums_up_to(9); });
 }
 
+/// Gives out ids from `first` on, and refuses a ride once at most `reserve` are left.
+ApiTable tickets(int first, int reserve, int (*choose)(int)) {
+  namespace args = causalcheck::args;
+  const auto issue = [first](std::map<int, int>& left, int rides) {
+    return left.emplace(first + std::ssize(left), rides).first->first;
+  };
+  const auto ride = [reserve, choose](std::map<int, int>& left, int ticket) {
+    if (left.at(ticket) <= reserve) throw causalcheck::ApiRejected("used up");
+    --left.at(ticket);
+    return std::string(choose(2) == 0 ? "bus" : "tram");
+  };
+  return verbs(std::make_shared<std::map<int, int>>())
+      .operation("issue", issue, args::from(rc::gen::inRange(0, 4)))
+      .makes_id("issue")
+      .operation("ride", ride, args::result_of<int>("issue"));
+}
+
+CAUSALCHECK_STORE(Types, Tickets, {.disposable = true, .events = 10}) {
+  ApiTable table = tickets(100, has_bug("reserve") ? 1 : 0, [](int) { return 1; });
+  table.reference = [] { return tickets(500, 0, &ApiEnvironment::choose); };
+  return table;
+}
+
+CAUSALCHECK_STORE(Types, Log, {.disposable = true, .events = 20}) {
+  using Deliver = std::function<void(const std::string&)>;
+  struct Log {
+    std::vector<std::string> records{};
+    std::vector<std::shared_ptr<Deliver>> readers{};
+  };
+  return verbs(std::make_shared<Log>())
+      .commit_record([](Log& log, const std::string&, const std::string& record) {
+        for (const auto& deliver : log.readers) (*deliver)(record);
+        log.records.push_back(record);
+        return log.records.size() - 1;
+      })
+      .read([](Log& log, const std::string&) { return log.records; })
+      .subscribe([](Log& log, const std::string&, const Deliver& deliver) {
+        if (!has_bug("backlog")) std::ranges::for_each(log.records, deliver);
+        return [&log, own = log.readers.emplace_back(std::make_shared<Deliver>(deliver))] {
+          std::erase(log.readers, own);
+        };
+      })
+      .contract("single_topic", true)
+      .contract("lag_ms", 20);
+}
+
 // With the bug, later writes get lower revisions. Nothing else is wrong.
 CAUSALCHECK_STORE(Types, Revisions, {.disposable = true, .events = 20}) {
   const auto put = [revision = std::make_shared<int>(1'000'000)](Kv& kv, const std::string& key,

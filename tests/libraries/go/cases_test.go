@@ -236,3 +236,59 @@ func TestTwice(t *testing.T) {
 		cc.Check(t, options, newMap)
 	})
 }
+
+func TestTopics(t *testing.T) {
+	cc.Check(t, disposable, func(*cc.Env) (cc.Strings, error) {
+		topics, readers := map[string][]cc.Record[string]{}, map[*string]func(string){}
+		return cc.Strings{
+			CommitRecord: func(topic, record string) (int64, error) {
+				offset := int64(len(topics[topic]))
+				topics[topic] = append(topics[topic], cc.Record[string]{Offset: offset, Value: record})
+				for name, deliver := range readers {
+					if *name == topic && (offset != 2 || !hasBug) {
+						deliver(record)
+					}
+				}
+				return offset, nil
+			},
+			Read:     func(topic string) ([]cc.Record[string], error) { return topics[topic], nil },
+			ReadFrom: func(topic string, offset int64) ([]cc.Record[string], error) { return topics[topic][offset:], nil },
+			Subscribe: func(topic string, deliver func(string)) (func() error, error) {
+				for _, record := range topics[topic] {
+					deliver(record.Value)
+				}
+				readers[&topic] = deliver
+				return func() error { delete(readers, &topic); return nil }, nil
+			},
+			Contract: cc.Contract{LagMillis: 20},
+		}, nil
+	})
+}
+
+// tickets gives out ids from first on, and refuses a ride once at most reserve are left.
+func tickets(first, reserve int, choose func(int) int) cc.Strings {
+	var left []int
+	issue := func(a cc.Args) (any, error) {
+		left = append(left, a.Int(0))
+		return first + len(left) - 1, nil
+	}
+	ride := func(a cc.Args) (any, error) {
+		if left[a.Int(0)-first] <= reserve {
+			return nil, cc.ErrRejected
+		}
+		left[a.Int(0)-first]--
+		return []string{"bus", "tram"}[choose(2)], nil
+	}
+	return cc.Strings{Operations: map[string]cc.Operation{
+		"issue": {Params: []cc.Param{cc.Generated(func(seed, _ int) int { return seed % 3 })}, Run: issue, MakesID: true},
+		"ride":  {Params: []cc.Param{cc.ResultOf("issue")}, Run: ride},
+	}}
+}
+
+func TestTickets(t *testing.T) {
+	cc.Check(t, disposable, func(env *cc.Env) (cc.Strings, error) {
+		table := tickets(100, len(os.Getenv("BUG")), func(int) int { return 1 })
+		table.Reference = func() cc.Strings { return tickets(500, 0, env.Choose) }
+		return table, nil
+	})
+}

@@ -1,6 +1,8 @@
 //! The stores of go_and_rust_test.py. Each is correct, unless BUG is set.
 
-use causalcheck::{Change, Claim, Consistency, Contract, Fault, Rejected, Result, Shared, Table, Test, Values, Watcher};
+use causalcheck::{
+    Change, Claim, Consistency, Contract, Exclusive, Fault, Param, Rejected, Result, Shared, Table, Test, Values, Watcher,
+};
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
@@ -183,4 +185,64 @@ fn twice() {
     let test = if has_bug() { Test::new() } else { Test::new().case("it's (another) store") };
     let test = test.time(Duration::from_secs(3600)).faults(&[Fault::Delay, Fault::DropAnswer]).claims(&[Claim::Linearizable]);
     test.check(|_| Ok(new_map()));
+}
+
+#[test]
+fn topics() {
+    let read_from = |log: &Log, topic: &[u8], from: u64| {
+        let writes = log.writes.lock().unwrap();
+        Ok((0..)
+            .zip(writes.iter().filter(|write| write.0 == topic).map(|write| write.1.clone()))
+            .skip(from as usize)
+            .collect::<Vec<_>>())
+    };
+    Test::new().disposable().check(|_| {
+        Ok(Table::shared(Log::default())
+            .commit_record(|log, topic, record| {
+                let watchers = log.watchers.lock().unwrap();
+                let mut writes = log.writes.lock().unwrap();
+                writes.push((topic.into(), record.into()));
+                watchers
+                    .iter()
+                    .filter(|watch| watch.0 == topic)
+                    .filter_map(|watch| watch.1.upgrade())
+                    .for_each(|to| to.deliver(record));
+                Ok(writes.iter().filter(|write| write.0 == topic).count() as u64 - 1)
+            })
+            .read(move |log, topic| read_from(log, topic, 0))
+            .read_from(move |log, topic, offset| read_from(log, topic, offset + u64::from(has_bug())))
+            .subscribe(move |log, topic, watcher| {
+                let (mut watchers, watcher) = (log.watchers.lock().unwrap(), Arc::new(watcher));
+                read_from(log, topic, 0)?.iter().for_each(|row| watcher.deliver(&row.1));
+                watchers.push((topic.into(), Arc::downgrade(&watcher)));
+                Ok(move || {
+                    drop(watcher);
+                    Ok(())
+                })
+            }))
+    });
+}
+
+/// Gives out ids from `first` on, and refuses a ride once at most `reserve` are left.
+fn ticket_table(first: i64, reserve: i64, choose: fn(usize) -> usize) -> Table<Exclusive<Vec<i64>>> {
+    Table::exclusive(Vec::new())
+        .operation("issue", &[Param::Generated(|seed, _| (seed % 3).into())], move |left, given| {
+            left.push(given[0].int());
+            Ok(first + left.len() as i64 - 1)
+        })
+        .makes_id("issue")
+        .operation("ride", &[Param::ResultOf("issue")], move |left, given| {
+            let left = &mut left[(given[0].int() - first) as usize];
+            if *left <= reserve {
+                return Err(Rejected("used up".into()).into());
+            }
+            *left -= 1;
+            Ok(["bus", "tram"][choose(2)])
+        })
+}
+
+#[test]
+fn tickets() {
+    let reference = || ticket_table(500, 0, causalcheck::choose);
+    Test::new().disposable().check(|_| Ok(ticket_table(100, has_bug().into(), |_| 1).reference(reference)));
 }
