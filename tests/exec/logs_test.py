@@ -174,6 +174,11 @@ class Logs(ProgramTest):
         self.use(IN_MEMORY.replace("{disposable: true}", "{}").replace("const log = of(topic), offset", "process.exit(9); const log = 0, offset"))
         self.assertIn("disposable", self.fuzz("--runs 5", 2))
 
+    def test_an_offset_that_is_no_number_is_a_mistake_of_the_adapter(self) -> None:
+        self.use(IN_MEMORY.replace("commit(topic, record))[0]", "commit(topic, record))"))
+        for faults in "none", "light":
+            self.assertIn("the offset of their first record as a number", self.fuzz(f"--runs 60 --faults {faults}", 4))
+
     def test_python(self) -> None:
         self.write("log.py", PYTHON)
         self.command, self.env["PYTHONPATH"] = "python3 -B log.py", str(SOURCE / "libraries/python")

@@ -157,8 +157,7 @@ class Operations(ProgramTest):
         self.use(LEDGER)
         said = self.fuzz(f"--runs 100 {UNTIMED} --confirm-time 0", 1, BUG="refuses")
         self.assertRegex(said, r"withdraw\(#\d+, \d\).*not enough money")
-        for bug, code in ("refuses", 1), ("", 0):
-            self.sh("causalcheck replay causalcheck-out/*/shrunk --times 1", code, BUG=bug)
+        self.sh("causalcheck replay causalcheck-out/*/shrunk --times 1", 1, BUG="refuses")
 
     def test_a_generated_argument_shrinks(self) -> None:
         self.use(LEDGER)

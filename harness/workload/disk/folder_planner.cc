@@ -135,18 +135,21 @@ std::vector<bool> places_to_end(const CallScript& script) {
   return places;
 }
 
-/// Of the images of a tour: those between its calls, and then those within its calls of `maintain`.
+/// Of the images of a tour: those between its calls, and then those within its calls of `maintain`
+/// and of operations, which may have any number of steps.
 void keep_images_of_tour(const std::vector<ImageCase>& cases, const CallScript& calls,
                          std::vector<std::vector<std::size_t>>& images) {
   const auto is_in_call = [&](std::size_t i) { return cases[i].is_in_call; };
-  const auto is_in_maintain = [&](std::size_t i) {
-    return cases[i].calls > 0 && calls[cases[i].calls - 1].invocation.verb == ApiVerb::kMaintain;
+  const auto is_in_long_call = [&](std::size_t i) {
+    if (cases[i].calls == 0) return false;
+    const ApiVerb verb = calls[cases[i].calls - 1].invocation.verb;
+    return verb == ApiVerb::kMaintain || verb == ApiVerb::kOperation;
   };
   const auto is_between = [&](const auto& image) {
     return !std::ranges::all_of(image, is_in_call);
   };
   std::erase_if(images, [&](const auto& image) {
-    return !is_between(image) && std::ranges::none_of(image, is_in_maintain);
+    return !is_between(image) && std::ranges::none_of(image, is_in_long_call);
   });
   std::stable_partition(images.begin(), images.end(), is_between);
 }
@@ -327,6 +330,7 @@ std::optional<FolderPlanner::Tour> FolderPlanner::next_tour() const {
     tours.push_back({KindOfRun::kTour});
     if (menu_has(*menu_, ApiVerb::kIncrement)) tours.push_back({KindOfRun::kCounterTour});
   }
+  if (menu_has(*menu_, ApiVerb::kOperation)) tours.push_back({KindOfRun::kOperationTour});
   for (std::uint32_t i = 0; i < range_deletes_of(*menu_).size(); ++i)
     tours.push_back({KindOfRun::kRangeTour, i});
   return tours_begun_ < tours.size() ? std::optional(tours[tours_begun_]) : std::nullopt;

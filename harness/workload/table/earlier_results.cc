@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "harness/backend.h"
+
 namespace causalcheck {
 
 void EarlierResults::note(const ApiCall& call) {
@@ -21,6 +23,12 @@ std::optional<Invocation> EarlierResults::resolved(Invocation call) const {
     const auto found = by_handle_.find(*handle);
     if (found == by_handle_.end() || found->second.is_null()) return std::nullopt;
     argument = found->second;
+    if (row_of(call.verb).is_on_log() && !argument.is_number()) {
+      throw AdapterMisuse(
+          "commit and commitMany have to return the offset of their first record "
+          "as a number, not " +
+          brief_text(argument));
+    }
   }
   call.arguments = Datum::of_list(std::move(arguments));
   return call;
