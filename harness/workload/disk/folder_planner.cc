@@ -135,21 +135,21 @@ std::vector<bool> places_to_end(const CallScript& script) {
   return places;
 }
 
-/// Of the images of a tour: those between its calls, and then those within its calls of `maintain`
-/// and of operations, which may have any number of steps.
+/// Of the images of a tour: those between its calls, and then those within its calls of `maintain`,
+/// of operations and of a log, each of which changes the files in a way of its own.
 void keep_images_of_tour(const std::vector<ImageCase>& cases, const CallScript& calls,
                          std::vector<std::vector<std::size_t>>& images) {
   const auto is_in_call = [&](std::size_t i) { return cases[i].is_in_call; };
-  const auto is_in_long_call = [&](std::size_t i) {
+  const auto is_in_own_way = [&](std::size_t i) {
     if (cases[i].calls == 0) return false;
     const ApiVerb verb = calls[cases[i].calls - 1].invocation.verb;
-    return verb == ApiVerb::kMaintain || verb == ApiVerb::kOperation;
+    return verb == ApiVerb::kMaintain || verb == ApiVerb::kOperation || row_of(verb).is_on_log();
   };
   const auto is_between = [&](const auto& image) {
     return !std::ranges::all_of(image, is_in_call);
   };
   std::erase_if(images, [&](const auto& image) {
-    return !is_between(image) && std::ranges::none_of(image, is_in_long_call);
+    return !is_between(image) && std::ranges::none_of(image, is_in_own_way);
   });
   std::stable_partition(images.begin(), images.end(), is_between);
 }
