@@ -277,7 +277,7 @@ causalcheck_add_library(
     run/store_limit.h
     run/subscriptions.cc run/subscriptions.h
     run/network/change_text.cc run/network/change_text.h
-    run/network/network_driver.cc run/network/network_driver.h
+    run/network/network_driver.cc run/network/network_driver.h run/network/network_record.cc
     run/network/network_ending.cc run/network/network_ending.h
     run/network/network_run.cc run/network/network_run.h
     run/network/network_runner.cc run/network/network_runner.h

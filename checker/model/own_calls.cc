@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "checker/model/call_errors.h"
 #include "checker/model/models.h"
 
 namespace causalcheck::model {

@@ -236,7 +236,7 @@ causalcheck_add_mutant(model_sync_protects_nothing FILE model/unsynced.cc
   FROM "verb == ApiVerb::kSync"
   TO "false")
 causalcheck_add_mutant(model_crash_undoes_nothing FILE model/unsynced.cc
-  FROM "is_at_risk(call, sync, loss)"
+  FROM "std::ranges::any_of(found.losses, is_undone_by)"
   TO "false")
 causalcheck_add_mutant(model_commits_may_tear FILE model/unsynced.cc
   FROM "narrow_to_outcome(version.call, has_survived, space);"

@@ -97,7 +97,8 @@ Ran run(const Typed& typed, const std::string& folder) {
       typed.command.starts_with("$ ") ? typed.command.substr(2) : "causalcheck " + typed.command;
   std::string script = "cd '" + folder + "'; CPP_STORE='" CAUSALCHECK_CPP_STORE "'; ";
   script += "LIBRARIES='" CAUSALCHECK_SOURCE_DIR "/libraries'; mkdir library; ";
-  script += R"(ln -s "$LIBRARIES"/* "$LIBRARIES"/python/causalcheck "$LIBRARIES"/node/*.js library; )";
+  script +=
+      R"(ln -s "$LIBRARIES"/* "$LIBRARIES"/python/causalcheck "$LIBRARIES"/node/*.js library; )";
   script += "PATH='" + fs::path(CAUSALCHECK_PROGRAM).parent_path().string() + "':$PATH; ";
   script += "PATH='" + fs::path(CAUSALCHECK_THREADS_STORE).parent_path().string() + "':$PATH; ";
   if (goes_on) {

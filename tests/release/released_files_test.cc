@@ -58,7 +58,9 @@ bool has_all(const Json& now, const Json& old) {
 
 /// A plan of version 1 without what version 2 has no place for.
 Json kept_of(Json plan) {
-  for (const char* const member : {"version", "hash", "records_calls", "interrupts_calls", "simulation_rules", "keeps_page_cache", "atomic_sectors", "long_prefix"}) {
+  for (const char* const member :
+       {"version", "hash", "records_calls", "interrupts_calls", "simulation_rules",
+        "keeps_page_cache", "atomic_sectors", "long_prefix"}) {
     plan.erase(member);
   }
   if (!plan.contains("calls")) return plan;
@@ -74,10 +76,10 @@ std::vector<Json> json_lines_of(const std::string& text) {
 }
 
 TEST(Released, HistoriesAreReadWhole) {
-  for (const std::string& path :
-       stored_in({"histories", "runs", "e0d7f7b/runs", "023a68c/runs", "89bfd5b0/runs",
-                  "ff7145bf/runs", "e4c68c1a/runs", "e0a08147/runs", "8a5bf9c6/runs", "1e32c665/runs"},
-                 ".jsonl")) {
+  for (const std::string& path : stored_in(
+           {"histories", "runs", "e0d7f7b/runs", "023a68c/runs", "89bfd5b0/runs", "ff7145bf/runs",
+            "e4c68c1a/runs", "e0a08147/runs", "8a5bf9c6/runs", "1e32c665/runs"},
+           ".jsonl")) {
     SCOPED_TRACE(path);
     const Attempt<HistoryFile> file = read_history(path);
     ASSERT_TRUE(file) << file.error().text;
@@ -92,8 +94,10 @@ TEST(Released, HistoriesAreReadWhole) {
 
 TEST(Released, PlansAreReadWhole) {
   std::vector<std::string> paths = stored("plans", ".json");
-  paths.append_range(stored_in({"runs", "e0d7f7b/runs", "023a68c/runs", "89bfd5b0/runs", "ff7145bf/runs", "e4c68c1a/runs",
-                  "e0a08147/runs", "8a5bf9c6/runs", "1e32c665/runs"}, "plan.json"));
+  paths.append_range(
+      stored_in({"runs", "e0d7f7b/runs", "023a68c/runs", "89bfd5b0/runs", "ff7145bf/runs",
+                 "e4c68c1a/runs", "e0a08147/runs", "8a5bf9c6/runs", "1e32c665/runs"},
+                "plan.json"));
   for (const std::string& path : paths) {
     SCOPED_TRACE(path);
     const Attempt<LoadedPlan> plan = read_plan(path);

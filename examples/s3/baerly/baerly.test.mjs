@@ -5,7 +5,7 @@ import {listEventsSince} from '@gusto/baerly-storage/http';
 import {S3HttpStorage} from '@gusto/baerly-storage/s3';
 import {test} from 'causalcheck/node-test';
 
-/** @type {typeof fetch} */
+/** @param {any} input @param {RequestInit} [options] */
 function send(input, options) {
   const request = new Request(input, options);
   if (process.env.MISUSE === 'proxy') request.headers.delete('if-none-match');

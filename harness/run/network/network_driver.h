@@ -81,6 +81,9 @@ class NetworkDriver {
   [[nodiscard]] const std::optional<Error>& error() const { return error_; }
 
  private:
+  /// Each tick has two positions: a client gives up its last call just before it makes the next.
+  static Position position_at(const NetworkMoment& moment) { return 2 * moment.tick + 2; }
+
   static constexpr std::size_t kNoCall = SIZE_MAX;
 
   struct Change {

@@ -39,8 +39,6 @@
 namespace causalcheck {
 namespace {
 
-// Without real time, or against a reference, the search grows too fast for longer runs.
-constexpr std::size_t kSearchedCallsMax = 14;
 constexpr std::size_t kCallsOfALongFault = 100;
 // Under faults each call is a request of its own, and may wait for a disk.
 constexpr std::size_t kKeysUnderFaultsMax = 600;
@@ -506,35 +504,12 @@ class ApiScriptMaker {
   }
 
   void make_own_run() {
-    const bool is_weak = menu_.contract.has_weak_operations();
-    layout_.overlaps =
-        can_overlap() && !is_weak && !menu_.contract.atomic.is_false() && draws_races();
-    layout_.has_several_clients = !is_weak || !menu_.contract.reads_own_writes || !draws_.one_in(4);
-    const bool has_views = is_weak && layout_.has_several_clients;
-    const bool is_searched =
-        layout_.overlaps || !faults_.is_calm() || has_views || host_.may_leave_calls_open;
-    layout_.length = std::min<std::size_t>(layout_.length, is_searched ? 40 : 200);
-    // Reads soon tell what a fault has left, so that the states of a reference stay few.
-    const bool has_many_states = layout_.overlaps || menu_.offer.read_only.is_null();
-    if (is_searched && menu_.offer.has_reference && has_many_states) {
-      layout_.length = std::min(layout_.length, kSearchedCallsMax);
-    }
-    // Each call that never finishes doubles the orders that the checker has to try.
-    if (host_.may_leave_calls_open && !is_sequential_) {
-      layout_.length =
-          std::min(layout_.length, kSearchedCallsMax - (menu_.offer.has_reference ? 6 : 2));
-      layout_.overlaps = false;
-    }
-    // Equal states of a reference cannot be recognised, so each order of the calls is a new one.
-    if (has_views) layout_.length = model::kWeakOwnCallsMax - (menu_.offer.has_reference ? 3 : 1);
-    choose_keys(is_searched);
+    layout_.overlaps = can_overlap() && !menu_.contract.has_weak_operations() &&
+                       !menu_.contract.atomic.is_false() && draws_races();
+    const OperationRun run = fit_operation_run(parts(), is_sequential_, layout_);
+    choose_keys(run.is_searched);
     if (variety_.values) arguments_.vary_values();
-    choose_operations(parts(), layout_.overlaps);
-    const bool has_room = !has_views && (!host_.may_leave_calls_open || is_sequential_);
-    if (has_room) faults_.read_back_by([this] { add_reads_of_state(parts()); });
-    calls_.add_calls();
-    if (has_room) return add_reads_of_state(parts());
-    calls_.add_drawn_call(first_way_of(menu_, ApiVerb::kOperation), "A");
+    add_operation_calls(parts(), run, layout_.overlaps);
   }
 
   // Few keys that nobody has written, and twice as many clients.

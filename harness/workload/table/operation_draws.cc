@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "checker/model/models.h"
 #include "harness/workload/table/arguments.h"
 
 namespace causalcheck {
@@ -77,6 +78,37 @@ void add_reads_of_state(const ScriptDraws& with) {
   const std::size_t first = others.empty() ? 0 : with.draws.below(others.size());
   for (std::size_t i = 0; i < std::min(others.size(), kOtherOperationsMax); ++i)
     with.calls.add_drawn_call(*others[(first + i) % others.size()], "A");
+}
+
+OperationRun fit_operation_run(const ScriptDraws& with, bool is_sequential, RunLayout& layout) {
+  const ApiMenu& menu = with.menu;
+  const bool is_weak = menu.contract.has_weak_operations();
+  const bool has_reference = menu.offer.has_reference;
+  const bool leaves_calls_open = menu.host.may_leave_calls_open;
+  layout.has_several_clients = !is_weak || !menu.contract.reads_own_writes || !with.draws.one_in(4);
+  const bool has_views = is_weak && layout.has_several_clients;
+  const bool is_searched =
+      layout.overlaps || !with.faults.is_calm() || has_views || leaves_calls_open;
+  layout.length = std::min<std::size_t>(layout.length, is_searched ? 40 : 200);
+  // Reads soon tell what a fault has left, so that the states of a reference stay few.
+  if (is_searched && has_reference && (layout.overlaps || menu.offer.read_only.is_null()))
+    layout.length = std::min(layout.length, kSearchedCallsMax);
+  // Each call that never finishes doubles the orders that the checker has to try.
+  if (leaves_calls_open && !is_sequential) {
+    layout.length = std::min(layout.length, kSearchedCallsMax - (has_reference ? 6 : 2));
+    layout.overlaps = false;
+  }
+  // Equal states of a reference cannot be recognised, so each order of the calls is a new one.
+  if (has_views) layout.length = model::kWeakOwnCallsMax - (has_reference ? 3 : 1);
+  return {is_searched, !has_views && (!leaves_calls_open || is_sequential)};
+}
+
+void add_operation_calls(const ScriptDraws& with, const OperationRun& run, bool overlaps) {
+  choose_operations(with, overlaps);
+  if (run.has_room) with.faults.read_back_by([with] { add_reads_of_state(with); });
+  with.calls.add_calls();
+  if (run.has_room) return add_reads_of_state(with);
+  with.calls.add_drawn_call(first_way_of(with.menu, ApiVerb::kOperation), "A");
 }
 
 }  // namespace causalcheck
