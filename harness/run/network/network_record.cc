@@ -9,6 +9,7 @@
 #include "harness/run/network/change_text.h"
 #include "harness/run/network/network_driver.h"
 #include "harness/run/run_points.h"
+#include "harness/run/store_closing.h"
 #include "harness/support/secrets.h"
 #include "harness/support/text/words.h"
 #include "harness/workload/table/network/network_offer.h"
