@@ -58,6 +58,13 @@ function queue({delay = 0, again = Infinity, pick = 'find', acks = true}) {
   };
 }
 
+/** A log with offsets `step` apart. With the bug, its reads show what `shown` leaves. */
+function log(contract, step, shown) {
+  const rows = [];
+  return {commit: (topic, record) => (rows.push([rows.length * step, record]), rows.at(-1)[0]), contract: {single_topic: true, ...contract},
+          read: () => (bug ? shown(rows) : rows.slice(contract.retention ? -3 : 0))};
+}
+
 /** Each client follows one log. With the bug, a read brings only its own key up to date, and only every other time. */
 function followers() {
   const log = [];
@@ -115,6 +122,9 @@ const STORES = {
   }}),
   queue: () => ({...queue({pick: bug ? 'findLast' : 'find'}), contract: {queue: 'fifo'}}),
   duplicates: () => ({...queue({acks: !bug}), contract: {duplicates: false}}),
+  offsets: () => log({offsets: 'sparse'}, 3, (rows) => rows.map(([, record], i) => [i, record])),
+  retention: () => log({retention: true}, 1, (rows) => rows.slice(0, 3)),
+  single_topic: () => log({}, 1, (rows) => rows.slice(-3)),
   redelivery_ms: () => ({...queue({again: bug ? Infinity : 5000}), contract: {redelivery_ms: 5000}}),
   lag_ms: () => ({...queue({delay: bug ? 1e7 : 2}), contract: {lag_ms: 20}}),
   watch: (map, env, all = new Set()) => ({

@@ -64,7 +64,14 @@ PROBE(signal_goes_to_the_main_thread) {
 
 PROBE(child_belongs_to_the_thread_that_made_it) {
   NoteTaker(SIGCHLD);
-  std::thread([] { Fact("SIGCHLD", TakerAfter([] { Fork([] { Nap(); }); }) == gettid()); }).join();
+  // A thread that unblocks its signals, as at the end of pthread_create, takes any that is pending.
+  const Pair made = Pipe();
+  std::thread maker([&] {
+    Get(made.in);
+    Fact("SIGCHLD", TakerAfter([] { Fork([] { Nap(); }); }) == gettid());
+  });
+  Put(made.out);
+  maker.join();
   signal(SIGCHLD, SIG_DFL);
   Reap("child", -1);
   const Pair ready = Pipe();

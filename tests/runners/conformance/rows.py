@@ -106,6 +106,7 @@ CONTRACTS = [
         "keys": ["prefixes", "case"], "values": "text", "sorted": True, "ranges": ["gte", "lt"], "steps": ["get", "put"],
         "cursors": "snapshot", "atomic": ["put"], "durability": "write", "isolated": True, "updates_keep_ttl": False,
         "consistency": "linearizable", "scope": "all", "restarts": True, "watch": ["ordered"], "survives": ["crash"]}),
+    Row("log-fields", "breaks", LOST, modes=MEMORY, contract={"offsets": "sparse", "retention": True, "single_topic": True}),
     Row("points", "breaks", LOST, modes=MEMORY, contract={"points": ["compacts"]}),
     Row("checked-files", "breaks", LOST, modes=MEMORY, contract={"detects_corruption": ["*.sst"]}),
     Row("dictionary", "breaks", LOST, modes=MEMORY,
