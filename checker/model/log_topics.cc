@@ -105,6 +105,10 @@ class Sorter {
     const auto found = subscriptions_.find(calls_[index].invocation.on.number());
     if (found == subscriptions_.end()) return;
     auto& [topic, rows] = found->second;
+    if (calls_[index].reply.result["first"].number() != static_cast<double>(rows.size())) {
+      subscriptions_.erase(found);  // a lost response has taken some of its records with it
+      return;
+    }
     for (const Datum& event : calls_[index].reply.result["events"].items()) {
       if (!event["late"].is_true())
         rows.push_back({event["value"], told_offset(event["revision"])});

@@ -267,10 +267,10 @@ class Adapters(ApiTest):
         self.holds(self.adapter(live % "[k]"), "--runs 150")
         self.assertIn("appears twice", self.breaks(self.adapter(live % "[k, k]"), f"--runs 150 {FIND_ONLY}")["counterexample"])
 
-    def test_replicas_may_be_stale_unless_more_is_claimed(self) -> None:
-        command = self.adapter("() => ({...fromMap(new Map()), connect: () => fromMap(new Map())})", "{waived: ['convergence', 'no-lost-writes']}")
-        self.holds(command, "--runs 40")
-        self.breaks(command, f"--runs 100 --claim linearizable {FIND_ONLY}")
+    def test_replicas_may_be_stale_only_if_the_contract_says_so(self) -> None:
+        table, options = "() => ({...fromMap(new Map(), %s), connect: () => fromMap(new Map())})", "{waived: ['convergence', 'no-lost-writes']}"
+        self.holds(self.adapter(table % "{consistency: 'session'}", options), "--runs 40")
+        self.breaks(self.adapter(table % "{}", options), f"--runs 100 {FIND_ONLY}")
 
     def test_timers_follow_the_moved_clock(self) -> None:
         timers = ("() => { const map = new Map(), timers = new Map(); const put = (k, v) => { %s map.set(k, v); }; return {get: (k) => map.get(k), "

@@ -1,5 +1,6 @@
 """A table that is a log: each planted bug breaks under the right name, and the same log without it holds."""
 
+import json
 import re
 import shutil
 
@@ -173,6 +174,14 @@ class Logs(ProgramTest):
     def test_a_log_that_is_not_disposable_is_left_alone(self) -> None:
         self.use(IN_MEMORY.replace("{disposable: true}", "{}").replace("const log = of(topic), offset", "process.exit(9); const log = 0, offset"))
         self.assertIn("disposable", self.fuzz("--runs 5", 2))
+
+    def test_a_lost_response_of_a_subscription_is_not_the_fault_of_the_log(self) -> None:
+        self.use(IN_MEMORY)
+        script = [{"invoke": "subscribe", "args": ["a"], "handle": 1}, {"invoke": "commit", "args": ["a", "v1"]},
+                  {"invoke": "catchUp", "args": ["a"], "on": 1, "faults": [{"inject": "drop-answer"}]}, {"invoke": "commit", "args": ["a", "v2"]},
+                  {"invoke": "catchUp", "args": ["a"], "on": 1}, {"invoke": "read", "args": ["a"]}]
+        self.write("plan.json", json.dumps({"format": "causalcheck-plan", "version": 2, "backend": "exec:node log.js", "script": script}))
+        self.sh("causalcheck replay plan.json --times 1 --disposable")
 
     def test_an_offset_that_is_no_number_is_a_mistake_of_the_adapter(self) -> None:
         self.use(IN_MEMORY.replace("commit(topic, record))[0]", "commit(topic, record))"))
