@@ -84,6 +84,11 @@ def make(env):
             note(**{name: read() for name, read in timed_calls.CLOCKS.items()})
         if "has-child" in WORDS and key == "a":
             subprocess.run(["/bin/sleep", "0.5"], env={}, timeout=8, check=True, capture_output=True)
+        if "spins" in WORDS and key == "a":
+            sleeper = threading.Thread(target=time.sleep, args=[0.01])
+            sleeper.start()
+            while sleeper.is_alive():
+                pass
         for name in SLEEPS if "sleeps" in WORDS and key == "a" else ():
             began = time.time()
             SLEEPS[name]()

@@ -74,6 +74,9 @@ class Clock(EndpointCase):
         self.assertRegex(self.replay(f"{PROBE} sleeps", [put()]), r"\n +6\d\d\d +A +returns")
         self.assertEqual([round(one["seconds"], 1) for one in self.facts()[:6]], [1.0] * 6)
 
+    def test_a_client_may_spin_until_another_of_its_threads_wakes(self):
+        self.assertIn('returns "v1"', self.replay(f"{PROBE} spins", [put(), GET]))
+
     def days_between_writes(self, words, flags=""):
         said = self.replay(f"{PROBE} notes {words}", [put(), WEEK, put("v2", client="B")], flags=flags)
         before, after = self.facts()[:2]

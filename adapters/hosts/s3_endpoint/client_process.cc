@@ -24,6 +24,9 @@ constexpr Time kFirstLook = std::chrono::microseconds(30);
 constexpr Time kLongestLook = std::chrono::milliseconds(2);
 // After this time, a client that has something to show need not be asleep.
 constexpr Time kBusyPatience = std::chrono::seconds(1);
+// One that has nothing may spin until another of its threads wakes, as V8 does. So its clock then
+// runs, but so much slower than the real one that a busy machine hardly shortens its timeouts.
+constexpr int kSlowdownWhileBusy = 10;
 
 /// Returns the end that is read, and the one that is written.
 std::pair<FileDescriptor, FileDescriptor> make_pipe() {
@@ -115,6 +118,7 @@ bool ClientProcess::transfer(Time limit) {
 
 void ClientProcess::settle(Time limit) {
   const SteadyClock::time_point began = SteadyClock::now();
+  const Time monotonic = clock_.monotonic();
   for (Time look = kFirstLook;;) {
     if (const std::string_view timer = clock_.kernel_timer(); !timer.empty() && !ends_input_) {
       throw LostControl(
@@ -140,7 +144,11 @@ void ClientProcess::settle(Time limit) {
       look = std::min(2 * look, kLongestLook);
     }
     const Time passed = SteadyClock::now() - began;
-    if (passed > kBusyPatience && has_news()) return;
+    if (passed > kBusyPatience) {
+      if (has_news()) return;
+      clock_.advance(clock_.wall(), monotonic + (passed - kBusyPatience) / kSlowdownWhileBusy);
+      clock_.fire_timer();
+    }
     if (passed > limit)
       throw LostControl(
           "a client keeps running without a request or a result (--call-timeout gives it longer)");

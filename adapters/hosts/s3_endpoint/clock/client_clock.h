@@ -34,7 +34,7 @@ class ClientClock {
 
   /// The end of its earliest timed wait, on the monotonic clock.
   [[nodiscard]] std::optional<Time> next_timer() const;
-  /// Ends the earliest wait if it is due. All threads of the client sleep.
+  /// Ends the earliest wait if it is due.
   bool fire_timer();
 
   /// The name of a timer that it has set and that follows the real clock. Empty if there is none.
