@@ -81,11 +81,15 @@ void add_deliveries(const model::Contract& contract, std::vector<Concession>& al
   all.push_back({"watch", Datum::of_list({}), "a watch may miss, repeat and reorder changes"});
 }
 
-void add_log_terms(std::vector<Concession>& all) {
+void add_log_terms(const TableOffer& offer, std::vector<Concession>& all) {
   const Datum yes = Datum::of_boolean(true);
   all.insert(all.end(), {{"single_topic", yes, "it is one log, whatever the topic"},
-                         {"offsets", "sparse", "its offsets may have gaps"},
-                         {"offsets", "none", "what a commit returns is no offset"}});
+                         {"offsets", "sparse", "its offsets may have gaps"}});
+  const auto takes_offset = [](const Invocation& method) {
+    return row_of(method.verb).takes(ApiArgument::kOffset);
+  };
+  if (std::ranges::none_of(methods_in(offer), takes_offset))
+    all.push_back({"offsets", "none", "what a commit returns is no offset"});
 }
 
 void add_durability(const TableOffer& offer, const History& history, std::vector<Concession>& all) {
@@ -107,7 +111,7 @@ std::vector<Concession> checkable_concessions(const History& history) {
   const model::Contract contract = model::contract_of(offer, history.declared);
   std::vector<Concession> all;
   add_atomicity(offer, contract, all);
-  if (model::is_of_log(history)) add_log_terms(all);
+  if (model::is_of_log(history)) add_log_terms(offer, all);
   add_deliveries(contract, all);
   add_durability(offer, history, all);
   add_levels(offer, all);

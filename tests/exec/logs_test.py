@@ -151,6 +151,10 @@ class Logs(ProgramTest):
             self.assertEqual(re.findall(r"add to its contract:\n +(.*)\n", said), [line], said)
             self.fuzz("--runs 60", 0, BUG=bug, LINE=line)
 
+    def test_a_log_that_takes_offsets_is_not_advised_to_have_none(self) -> None:
+        self.use(IN_MEMORY)
+        self.assertNotIn("by design", self.fuzz(f"--runs 300 {UNTIMED} --confirm-time 0", 1, BUG="skips"))
+
     def test_a_stale_read_is_shown_with_its_clauses(self) -> None:
         self.use(CONNECTIONS)
         self.assertRegex(self.fuzz("--runs 60", 0), "(?s)checked .*monotonic-reads.*causal")
