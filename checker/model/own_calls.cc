@@ -47,6 +47,13 @@ std::map<std::uint32_t, std::size_t> calls_by_handle(const History& history) {
   return places;
 }
 
+std::vector<OwnStep> answer_to(const OwnQuestion& asked, std::vector<OwnStep> known) {
+  std::erase_if(known, [&](const OwnStep& step) {
+    return step.end == OwnStep::End::kHalfDone && !asked.may_stop;
+  });
+  return known;
+}
+
 // [state, start of the call, next state, expected result, end, arguments]. The last two may be
 // missing.
 Datum recorded_step(const OwnQuestion& asked, const OwnStep& step, const History& history) {
@@ -70,11 +77,7 @@ OwnModel recorded_model(const History& history) {
   return [&history, steps = std::move(steps)](const OwnQuestion& asked) {
     const auto start = static_cast<double>(history.api_calls[asked.call].start);
     const auto found = steps.find({asked.state, start, asked.arguments});
-    std::vector<OwnStep> known = found == steps.end() ? std::vector<OwnStep>() : found->second;
-    std::erase_if(known, [&](const OwnStep& step) {
-      return step.end == OwnStep::End::kHalfDone && !asked.may_stop;
-    });
-    return known;
+    return found == steps.end() ? std::vector<OwnStep>() : answer_to(asked, found->second);
   };
 }
 

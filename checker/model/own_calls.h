@@ -20,6 +20,9 @@ namespace causalcheck::model {
 /// The index of each successful call whose result has a handle, by that handle.
 [[nodiscard]] std::map<std::uint32_t, std::size_t> calls_by_handle(const History& history);
 
+/// Those of the `known` steps that answer `asked`.
+[[nodiscard]] std::vector<OwnStep> answer_to(const OwnQuestion& asked, std::vector<OwnStep> known);
+
 /// One row of the result of ApiVerb::kModel.
 [[nodiscard]] Datum recorded_step(const OwnQuestion& asked, const OwnStep& step,
                                   const History& history);

@@ -86,11 +86,7 @@ class ModelQuestions {
       known.untried.erase(next);
       fetch(move);
     }
-    std::vector<OwnStep> steps = known.steps;
-    std::erase_if(steps, [&](const OwnStep& step) {
-      return step.end == OwnStep::End::kHalfDone && !asked.may_stop;
-    });
-    return steps;
+    return model::answer_to(asked, known.steps);
   }
 
   /// `first`, and the calls that follow it one by one, which the search is likely to ask for next.

@@ -21,6 +21,9 @@ bool mixes_with_operations(ApiVerb verb, const ApiMenu& menu, bool overlaps) {
          contract.allows(verb) && (!overlaps || !row.writes || contract.is_atomic(verb));
 }
 
+namespace {
+
+/// Chooses operations, those whose results they take, and verbs that mix with them.
 void choose_operations(const ScriptDraws& with, bool overlaps) {
   const TableOffer& offer = with.menu.offer;
   with.methods.choose([&](ApiVerb verb) {
@@ -48,6 +51,8 @@ void choose_operations(const ScriptDraws& with, bool overlaps) {
   }
   with.methods.weigh(with.arguments.keys().size() > kFewKeysMax);
 }
+
+}  // namespace
 
 void add_reads_of_state(const ScriptDraws& with) {
   constexpr std::size_t kKeysMax = 8;

@@ -23,9 +23,6 @@ void add_operation_calls(const ScriptDraws& with, const OperationRun& run, bool 
 /// Whether the model has `verb` too, and a correct store has only one answer to it.
 [[nodiscard]] bool mixes_with_operations(ApiVerb verb, const ApiMenu& menu, bool overlaps);
 
-/// Chooses operations, those whose results they take, and verbs that mix with them.
-void choose_operations(const ScriptDraws& with, bool overlaps);
-
 /// Adds calls that show the state of the store: of each operation that only reads, or else of a few
 /// others, and of the model's verbs that read.
 void add_reads_of_state(const ScriptDraws& with);
