@@ -153,7 +153,7 @@ class Logs(ProgramTest):
 
     def test_a_log_that_takes_offsets_is_not_advised_to_have_none(self) -> None:
         self.use(IN_MEMORY)
-        self.assertNotIn("by design", self.fuzz(f"--runs 300 {UNTIMED} --confirm-time 0", 1, BUG="skips"))
+        self.assertNotIn("offsets: 'none'", self.fuzz(f"--runs 300 {UNTIMED} --confirm-time 0", 1, BUG="skips"))
 
     def test_a_stale_read_is_shown_with_its_clauses(self) -> None:
         self.use(CONNECTIONS)
