@@ -189,6 +189,7 @@ void FaultInjector::end() {
     if (!problem_) problem_ = long_fault_->problem();
   }
   stop();  // which a run that was given up did not come to
+  if (disk_ != nullptr && disk_->is_suspect()) describe_last_error();  // the store has crashed
   if (powers_.store != nullptr) powers_.store->use_store(nullptr);
   if (powers_.links != nullptr) powers_.links->use_link_faults(nullptr);
   if (!std::exchange(on_wire_, false)) return;
