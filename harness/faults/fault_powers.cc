@@ -35,6 +35,12 @@ constexpr FaultSet kOfStorageCalls{
     FaultKind::kLateRequest, FaultKind::kRefuse,      FaultKind::kReset,
     FaultKind::kTruncate,    FaultKind::kPartition,   FaultKind::kFlip};
 
+FaultSet declared_faults(const FaultPowers& powers) {
+  const DiskFaults* const disk = powers.folder == nullptr ? nullptr : powers.folder->disk_faults();
+  const bool detects = disk != nullptr && disk->disk_traits().detects_corruption;
+  return detects ? FaultSet{FaultKind::kCorruption} & can_undergo(powers) : FaultSet();
+}
+
 /// What a table promises to survive by its silence, whether or not this machine can inject it.
 FaultSet faults_by_default(const FaultPowers& powers) {
   const TableOffer offer = offer_of(powers.api);
@@ -45,11 +51,12 @@ FaultSet faults_by_default(const FaultPowers& powers) {
 
 // What a profile stands for with such a backend; none for other words.
 std::optional<FaultSet> profile_of(std::string_view word, const FaultPowers& powers) {
-  if (word == "default") return faults_by_default(powers) & can_undergo(powers);
+  if (word == "default")
+    return (faults_by_default(powers) & can_undergo(powers)) | declared_faults(powers);
   if (word == "none") return FaultSet();
   if (word == "light") return kLight & can_undergo(powers);
   if (word != "heavy") return std::nullopt;
-  FaultSet heavy = can_undergo(powers) - kFaultsOutsideProfiles;
+  FaultSet heavy = (can_undergo(powers) - kFaultsOutsideProfiles) | declared_faults(powers);
   // S3 applies a request once. Only a client library or a proxy that retries it doubles it.
   if (powers.simulation != nullptr) heavy.erase(FaultKind::kDuplicate);
   return heavy;

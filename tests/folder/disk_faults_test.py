@@ -220,6 +220,11 @@ class Corruption(DiskTest):
         self.assertIn("1.sst", self.told(self.campaign(f"{store} '*.sst' swallows", f"{flags} 40", 1)))
         self.assertIn("log", self.told(self.campaign(f"{store} '*'", f"{flags} 40", 1)))
 
+    def test_a_store_that_detects_damage_gets_it_by_default(self) -> None:
+        store = f"{sys.executable} -S {SOURCE}/tests/folder/checked_store.py '*.sst'"
+        for faults in "", "--faults heavy":
+            self.assertIn("corruption", self.sh(f"causalcheck fuzz {shlex.quote('exec:' + store)} {faults} --seed 1 --events 5 || true").splitlines()[0])
+
     def test_it_is_no_part_of_heavy(self) -> None:
         said = self.sh(f"causalcheck fuzz {shlex.quote('exec:' + engine())} --faults heavy --seed 1 --events 5 --vary none || true")
         self.assertIn("io-error", said.splitlines()[0])
