@@ -43,6 +43,9 @@ class Devices(SimulationCase):
                 self.breaks(f"BUG={bug} {OUTBOX}", "--jobs 1")
                 self.holds(f"BUG={bug} RESTARTS=no {OUTBOX}", "--runs 50 --jobs 1")
 
+    def test_small_programs_restart_a_device_too(self) -> None:
+        self.sh(f"causalcheck fuzz 'exec:BUG=reads-before-load {OUTBOX}' --kind small-program --seed 1 --runs 200 --jobs 1 --shrink-time 0", 1)
+
     def test_a_restart_right_after_a_write_keeps_it_from_the_other_devices(self) -> None:
         found = self.breaks(f"BUG=idle-after-restart {OUTBOX}", f"--jobs 1 {UNTIMED}", small=False)
         self.assertRegex(self.read(f"{found['artifact']}/shrunk/report.txt"), r"(?s)breaks.*put\(.*reconnect\(\)")

@@ -7,7 +7,7 @@ from tests.simulation.simulation_case import SimulationCase
 
 BLOBS = f"node {SOURCE}/fixtures/api/blobs.js"
 # From this seed on, each one is a small program.
-ONLY_SMALL = "--jobs 1 --seed 9007001000000000 --vary keys"
+ONLY_SMALL = "--jobs 1 --seed 9007050000000000 --vary keys"
 PUT = {"invoke": "put", "args": ["a", "v1"]}
 GET = {"invoke": "get", "args": ["a"], "client": "C"}
 
@@ -82,6 +82,12 @@ class Campaigns(SimulationCase):
         for bug in "first-index", "own-412", "cleanup", "time-name", "sweeps-old", "lost-blob":
             with self.subTest(bug):
                 self.sh(f"causalcheck fuzz 'exec:BUG={bug} {BLOBS}' {ONLY_SMALL} --runs 3000 --faults heavy {FIND_ONLY}", 1)
+
+    def test_the_first_programs_lose_the_response_to_each_conditional_write(self):
+        for base in range(3):
+            said = [self.sh(f"causalcheck fuzz 'exec:BUG=own-412 {BLOBS}' --jobs 1 --seed {9007000000000000 + turn * 10**9 + base} --vary keys "
+                            f"--faults heavy {FIND_ONLY} || true") for turn in range(5)]
+            self.assertIn(" breaks", "".join(said))
 
     def test_a_read_must_not_join_an_older_one(self):
         for bug, code in ("joins", 1), ("", 0):

@@ -26,13 +26,17 @@ ScriptEntry reconnect_of(const std::string& client) {
           .invocation = {ApiVerb::kReconnect, {}, Datum::of_list({client})}};
 }
 
+/// The calls that overlap a held one all begin after it.
+bool begins_alone(const ScriptEntry& entry) { return entry.start == 0 || entry.hold; }
+
 /// The places in `script` at which a client has just written and makes its next call.
 std::vector<std::size_t> calls_after_writes(const CallScript& script) {
   std::vector<std::size_t> places;
   std::map<std::string, bool> has_written;
   for (std::size_t i = 0; i < settle_in(script); ++i) {
     if (!script[i].is(Verb::kInvoke)) continue;
-    if (std::exchange(has_written[script[i].client], row_of(script[i].invocation.verb).writes))
+    if (std::exchange(has_written[script[i].client], row_of(script[i].invocation.verb).writes) &&
+        begins_alone(script[i]))
       places.push_back(i);
   }
   return places;
@@ -75,16 +79,18 @@ void restart_clients(const model::Contract& contract, Plan& plan) {
 }
 
 // A restart matters while the client still has a write to send or to save. A new connection would
-// end the client's handles and its open calls, so scripts with those get none.
+// end the client's handles and its open calls, so scripts with those get none. A small program gets
+// them before and after its overlapping calls.
 void draw_reconnects(const TableOffer& offer, Plan& plan) {
   if (!offer.connects || offer.network || !offer.takes_tokens.has_value() ||
       !offer.json["contract"]["restarts"].is_true())
     return;
   ShapeDraws draws(split_mix(plan.seed) + 47);
-  const bool is_plain = std::ranges::all_of(plan.script, [](const ScriptEntry& entry) {
-    return !entry.invocation.keeps_handle() && entry.start == 0;
+  const bool holds = has_hold(plan.script);
+  const bool is_plain = std::ranges::all_of(plan.script, [holds](const ScriptEntry& entry) {
+    return !entry.invocation.keeps_handle() && (holds || entry.start == 0);
   });
-  if (is_plain && !has_hold(plan.script) && draws.one_in(2)) {
+  if (is_plain && draws.one_in(2)) {
     const std::vector<std::size_t> places = calls_after_writes(plan.script);
     for (std::uint32_t i = 0; i < kClientRestartsMax && !places.empty(); ++i)
       plan.script[draws.pick(places)].reconnects = true;

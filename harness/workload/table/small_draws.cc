@@ -21,6 +21,8 @@ namespace {
 
 using Methods = std::vector<const Invocation*>;
 
+constexpr std::uint32_t kTurnsOfWritersMax = 16;
+
 /// The faults that can strike at a hold, each as often as its weight. Those that leave a write's
 /// outcome unknown, or apply it twice, are the hardest to handle.
 constexpr std::array<std::pair<FaultKind, std::size_t>, 12> kFaultsAtHold{{
@@ -64,6 +66,7 @@ class SmallDraws {
           row_of(method->verb).writes && !row_of(method->verb).returns_nothing();
       const std::size_t weight = has_result ? 6 : changes_store(*method) ? 3 : 1;
       mostly_writes_.insert(mostly_writes_.end(), weight, method);
+      if (changes_store(*method)) writers_.push_back(method);
       if (is_maintenance(*method)) maintenance_.push_back(method);
       if (adds_data(*method)) adding_.push_back(method);
     }
@@ -71,14 +74,19 @@ class SmallDraws {
   }
 
   void add() {
-    add_setup();
+    // The first programs give each writer a lost response, and then each a rival.
+    const bool takes_turn = with_.menu.offer.library.has_storage_calls &&
+                            turn_ < std::min<std::size_t>(2 * writers_.size(), kTurnsOfWritersMax);
+    add_setup(takes_turn ? 2 : 0);
     if (can_age()) sometimes_let_days_pass();
-    const std::optional<FaultKind> fault = draws_.one_in(4) ? std::nullopt : draw_fault();
-    if (!fault && can_overlap() && draws_.one_in(4)) return add_race();
+    const std::optional<FaultKind> fault = takes_turn         ? fault_of_turn()
+                                           : draws_.one_in(4) ? std::nullopt
+                                                              : draw_fault();
+    if (!takes_turn && !fault && can_overlap() && draws_.one_in(4)) return add_race();
     const std::size_t held = script().size();
     const bool prefers_writes = fault ? kFaultsOfWrites.contains(*fault) : draws_.one_in(2);
-    add_call(prefers_writes ? mostly_writes_ : any_, "A");
-    hold_last_call(fault);
+    add_call(takes_turn ? method_of_turn() : prefers_writes ? mostly_writes_ : any_, "A");
+    hold_last_call(fault, takes_turn);
     const bool needs_rival = !fault || fault == FaultKind::kPause;
     if (can_overlap() && (needs_rival || draws_.one_in(2))) {
       add_rival(fault == FaultKind::kPause);
@@ -107,7 +115,15 @@ class SmallDraws {
     with_.calls.add_drawn_call(*draws_.pick(methods), client);
   }
 
-  void add_setup() {
+  [[nodiscard]] Methods method_of_turn() const { return {writers_[turn_ % writers_.size()]}; }
+  [[nodiscard]] std::optional<FaultKind> fault_of_turn() const {
+    const bool loses =
+        turn_ < writers_.size() && faults_of(with_.plan.faults).contains(FaultKind::kDropAnswer);
+    return loses ? std::optional(FaultKind::kDropAnswer) : std::nullopt;
+  }
+
+  void add_setup(std::uint32_t additions) {
+    for (; additions > 0; --additions) add_call(adding_, "A");
     for (std::uint32_t left = draws_.one_of<8>({0, 0, 1, 1, 2, 2, 3, 5}); left > 0; --left) {
       const std::string client = any_client();
       add_call(draws_.one_in(2) ? adding_ : mostly_writes_, client);
@@ -157,14 +173,14 @@ class SmallDraws {
 
   // The number of a call's gates is not known. Most libraries make a few reads and then a few
   // writes, and a thread takes many locks.
-  void hold_last_call(std::optional<FaultKind> fault) {
+  void hold_last_call(std::optional<FaultKind> fault, bool needs_write) {
     using enum FaultKind;
     ScriptEntry& entry = script().back();
     ScriptHold& hold = entry.hold.emplace();
     const bool has_storage_calls = with_.menu.offer.library.has_storage_calls;
     const bool seeks_write = fault && kFaultsOfWrites.contains(*fault);
     hold.counts_writes = has_storage_calls && changes_store(entry.invocation) &&
-                         (seeks_write ? !draws_.one_in(6) : draws_.one_in(2));
+                         (needs_write || (seeks_write ? !draws_.one_in(6) : draws_.one_in(2)));
     const std::uint32_t gates = hold.counts_writes  ? draws_.one_of<4>({2, 2, 2, 4})
                                 : has_storage_calls ? draws_.one_of<4>({2, 2, 4, 8})
                                                     : draws_.one_of<4>({4, 8, 16, 48});
@@ -198,7 +214,9 @@ class SmallDraws {
 
   const ScriptDraws& with_;
   ShapeDraws& draws_;
+  const std::uint32_t turn_ = with_.plan.turn.value_or(UINT32_MAX);
   Methods any_{};
+  Methods writers_{};
   Methods mostly_writes_{};
   Methods adding_{};
   Methods maintenance_{};
@@ -214,7 +232,8 @@ bool hold_later(std::uint32_t gates, bool has_storage_calls, Plan& plan,
   ScriptHold& hold = held->hold.value();
   const std::uint32_t early_gates = hold.counts_writes ? 2 : has_storage_calls ? 4 : 16;
   ShapeDraws draws(split_mix(plan.seed) + 14);
-  const bool takes_commit = commit && *commit != hold.gate && !draws.one_in(4);
+  const bool takes_commit =
+      commit && *commit != hold.gate && (plan.turn < kTurnsOfWritersMax || !draws.one_in(4));
   const std::uint32_t gate = takes_commit ? *commit : draws.below(gates);
   if ((gate < early_gates && !takes_commit) || gate == hold.gate) return false;
   hold.gate = gate;
@@ -244,7 +263,12 @@ void add_small_program(const ScriptDraws& with, std::size_t keys) {
   if (kind == kOperations) add_reads_of_state(with);
   if (kind != kMap) return;
   // A client may answer from its cache what a new one cannot find.
-  if (!with.menu.offer.connects || with.draws.one_in(2)) with.calls.read_all_keys("A");
+  if (!with.menu.offer.connects || with.draws.one_in(2)) {
+    // Unlike a get, a listing shows a key that is there twice.
+    const auto lists = std::ranges::find(with.methods.used(), ApiVerb::kKeys, &Invocation::verb);
+    if (lists != with.methods.used().end()) with.calls.add_drawn_call(**lists, "A");
+    with.calls.read_all_keys("A");
+  }
   if (!with.menu.offer.connects) return;
   const std::size_t first = with.plan.script.size();
   with.calls.read_all_keys(client_label(with.plan.clients - 1));

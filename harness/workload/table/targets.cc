@@ -120,9 +120,10 @@ Plan draw_run(const PlanOptions& options, std::uint64_t seed) {
   const std::optional<KindOfRun> asked =
       options.kind.empty() ? std::nullopt : parse_kind_of_run(options.kind);
   if (!asked || !is_only_targeted(*asked)) return draw_plan(options, seed);
-  constexpr std::uint32_t kUsualTurns = 8;
+  // The first turns of small programs are alike, and most runs should be others.
+  const std::uint32_t turns = asked == KindOfRun::kSmallProgram ? target_seeds::kTurns : 8;
   return target_seeds::draw_targeted(options, seed, {*asked},
-                                     ShapeDraws(split_mix(seed) + 46).below(kUsualTurns));
+                                     ShapeDraws(split_mix(seed) + 46).below(turns));
 }
 
 bool is_left_to_long_faults(const PlanOptions& options, FaultKind kind) {
