@@ -70,7 +70,9 @@ class BackendWorker final : public Worker {
           : options.runs == 1 ? kOneSeed
                               : kCount,
           FolderPlanner::Pace{[this] { return pace_.now(); },
-                              [this] { return pace_.is_seed_over(); }},
+                              [this] { return pace_.is_seed_over(); },
+                              options.time.value_or(Time::max()),
+                              options.max_time.value_or(options.time.value_or(Time::max()))},
           FolderPlanner::Table{powers.api, planner_ ? &*planner_ : nullptr, causes_.get()});
     }
     if (!planner_ && (folder_planner_ || !options.plan.kind.empty()))
@@ -184,7 +186,9 @@ class BackendWorker final : public Worker {
   }
   [[nodiscard]] Attempt<bool> has_more(Verdict verdict) override {
     if (causes_ != nullptr && !has_learned_ && is_of_api(plan_.script)) learn_cause(verdict);
-    if (folder_planner_ && verdict != Verdict::kBreaks) {
+    const bool keeps_going = options_.on_violation == OnViolation::kKeepGoing;
+    if (folder_planner_ &&
+        (verdict != Verdict::kBreaks || (keeps_going && folder_planner_->aims_error()))) {
       return folder_planner_->go_on(plan_, runner().bare_history(), [this] {
         const bool is_owed = options_.max_time && folder_planner_->owes_work();
         return is_owed ? pace_.is_past_cap() : pace_.is_over();

@@ -29,8 +29,7 @@ bool BackendWorker::draw(const PlanOptions& options, std::uint64_t seed) {
   if (!refusal_.empty()) return true;
   may_hold_later_ = planner_ && kind_of(plan_) == KindOfRun::kSmallProgram;
   if (folder_planner_) {
-    if (folder_planner_->is_too_large(options, plan_, options_.time.value_or(Time::max())))
-      return false;
+    if (folder_planner_->is_too_large(options, plan_)) return false;
     if (folder_planner_->complete(options, plan_)) {
       kind_ = plan_.kind;
       takes_points_ = !folder_planner_->records() && kind_of(plan_) != KindOfRun::kSweep;
@@ -57,9 +56,11 @@ bool BackendWorker::draw_run_at_sites(const PlanOptions& options) {
 
 bool BackendWorker::go_on_with_sweep_of_nodes() {
   if (!node_sweep_.has_sites() || pace_.is_past_cap()) return false;
-  const bool goes_on = options_.runs == 1 || node_sweep_.is_resumed()
-                           ? node_sweep_.owes_runs()
-                           : node_sweep_.runs() == 1 || (!options_.runs && !pace_.is_seed_over());
+  const bool goes_on =
+      options_.runs == 1 || node_sweep_.is_resumed()
+          ? node_sweep_.owes_runs()
+          : node_sweep_.runs() == 1 ||
+                (options_.runs ? node_sweep_.owes_kills_in_recovery() : !pace_.is_seed_over());
   return goes_on && draw_run_at_sites(options_.plan);
 }
 

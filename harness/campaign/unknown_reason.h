@@ -30,6 +30,12 @@ struct UnknownReason {
 /// False once a run has broken or could not be checked, or too many calls have failed.
 [[nodiscard]] bool can_still_hold(const CampaignSummary& summary);
 
+/// Whether runs beyond the budget can still say something. A campaign that goes on after a failure
+/// looks for others.
+[[nodiscard]] inline bool is_worth_more_runs(const CampaignSummary& summary) {
+  return summary.broke > 0 || can_still_hold(summary);
+}
+
 /// Whether the verdict needs a run that could have broken `id`, and there was none.
 [[nodiscard]] bool is_unexercised(const CampaignSummary& summary, Guarantee id);
 

@@ -77,6 +77,8 @@ class DiskFaults {
   /// Makes a later file call fail, in a way that `runtime` chooses. It replaces the last such aim.
   /// Unless `aim` is none or at FilePhase::kCall, `reopen` has to follow.
   virtual void aim_error(Runtime& runtime, const std::optional<ErrorAim>& aim) = 0;
+  /// Whether the file calls of later runs get their SeenFileCall::stack, which takes time.
+  virtual void trace_stacks(bool traces) = 0;
   /// The first file calls of the last run, if it had I/O errors.
   [[nodiscard]] virtual std::vector<SeenFileCall> take_file_calls() = 0;
   /// The file calls that failed since this was last asked, in words. Empty if none did.

@@ -43,6 +43,8 @@ struct SeenFileCall {
   std::string name{};            // "fsync of", "rename to"
   std::string file{};
   bool has_failed = false;
+  /// Mostly differs between calls with different call stacks. 0 unless stacks are traced.
+  std::uint32_t stack = 0;
 };
 
 /// The first draws of a script's I/O error that has this aim. The usual draws for the kind of error

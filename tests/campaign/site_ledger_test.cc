@@ -33,6 +33,22 @@ TEST(SiteLedger, TriesEachSiteBeforeItRepeatsAnyAndTheLastCallBeforeTheFirst) {
   }
 }
 
+TEST(SiteLedger, OwesOneTryToEachFurtherStackUpToALimit) {
+  SiteLedger::Survey survey;
+  for (std::uint32_t stack = 0; stack < 100; ++stack) survey[{.name = "a", .stack = stack}] = 5;
+  SiteLedger ledger;
+  ShapeDraws draws(1);
+  ledger.add_survey(1, survey);
+  std::map<std::uint32_t, int> tries;
+  while (ledger.owed_in(survey) > 0) {
+    const SiteLedger::Site site = ledger.take_turns(survey, 1, draws).at(0).site;
+    ledger.note_hit(site);
+    ++tries[site.stack];
+  }
+  EXPECT_EQ(tries.size(), 32U);
+  for (const auto& [stack, count] : tries) EXPECT_EQ(count, stack == 0 ? 2 : 1);
+}
+
 TEST(SiteLedger, GivesUpASiteThatNoTryHitsAndRemembersItForLaterSurveys) {
   const SiteLedger::Survey survey{{{.name = "a"}, 1}};
   SiteLedger ledger;

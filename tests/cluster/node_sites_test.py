@@ -62,7 +62,7 @@ class Sites(VirtualTimeTest):
         fuzz = f"fuzz {self.engine()} --seed 1 --vary keys --events 240 --faults power-loss,shutdown --jobs 1 {FIND_ONLY}"
         self.assertNotIn(0, self.result(f"{fuzz} --time 1s --max-time 1h")["faults_at_site"]["power-loss"].values())
         counted = self.result(f"{fuzz} --runs 8")
-        self.assertEqual(counted["kinds"]["sweep"]["runs"], 2)
+        self.assertNotIn(0, [hits for site, hits in counted["faults_at_site"]["power-loss"].items() if site.startswith("recovery")])
         self.assertEqual([line.get("gaps", []) for line in counted["not_tested"] if line["id"] == "sites"], [[]])
 
     def test_an_aim_needs_a_known_phase_and_a_call(self):

@@ -54,3 +54,40 @@ class Sites(FolderTest):
 
     def test_acknowledged_data_have_to_be_readable_after_a_reopening(self):
         self.assertRegex(self.sentence(self.campaign("shard-write", 1)), r"after the last fault has ended, get\(")
+
+    def test_a_test_that_keeps_going_reaches_each_site(self):
+        result = self.result(f"fuzz 'exec:{sys.executable} -S {SOURCE}/tests/folder/sharded_store.py index-sync' --faults io-error --seed 1 "
+                             f"--events 16 --time 100ms --max-time 1h --jobs 2 --keep-going {FIND_ONLY}", 1)
+        self.assertNotIn(0, result["faults_at_site"]["io-error"].values())
+
+    def test_a_crash_names_the_call_that_has_failed(self):
+        self.assertRegex(self.campaign("crashes", 1)["violations"][0]["counterexample"], r"io-error: \w+ (of|to) ")
+
+
+class Surveys(FolderTest):
+    def sweep(self, words, code):
+        return self.result(f"fuzz 'exec:{sys.executable} -S {SOURCE}/tests/folder/merging_store.py {words}' --faults io-error,power-loss "
+                           f"--kind sweep --seed 1 {FIND_ONLY}", code)
+
+    def found(self, words):
+        return (self.artifact(self.sweep(words, 1)) / "history.jsonl").read_text()
+
+    def test_a_correct_store_holds(self):
+        sites = self.sweep("maintains", 0)["faults_at_site"]["io-error"]
+        self.assertLessEqual({"put: fsync of *.merge", "recovery: write of *.repair"}, {site for site, errors in sites.items() if errors > 0})
+
+    def test_an_error_that_only_an_old_store_meets(self):
+        self.assertIn("fsync of next.merge failed", self.found("merge-sync"))
+
+    def test_an_error_in_the_recovery_from_a_torn_write(self):
+        self.assertIn("write of next.repair", self.found("repair-write"))
+
+    def test_an_error_that_loses_only_later_writes(self):
+        self.assertIn("open of log failed", self.found("maintains stale-log"))
+
+    def test_an_error_between_the_first_and_the_last_call_of_a_site(self):
+        self.assertIn("write of log failed", self.found("middle-write"))
+
+    def test_runs_without_faults_make_the_store_old_too(self):
+        store = f"'exec:{sys.executable} -S {SOURCE}/tests/folder/merging_store.py merge-skips'"
+        self.result(f"fuzz {store} --faults crash --kind no-faults --seed 1 --runs 40 {FIND_ONLY}", 1)

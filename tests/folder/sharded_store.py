@@ -1,9 +1,10 @@
 """Eight shards, which are read when they are first needed. Each word of the command line makes one step overlook its errors.
 
-With `shows-early`, reads see a put before it is saved."""
+With `shows-early`, reads see a put before it is saved. With `crashes`, a put does not survive a failed write."""
 
 import json
 import os
+import signal
 import sys
 
 from causalcheck.api import serve
@@ -13,6 +14,8 @@ def step(name, action):
     try:
         return action()
     except OSError:
+        if "crashes" in sys.argv and name == "put-write":
+            os.kill(os.getpid(), signal.SIGSEGV)
         if name not in sys.argv:
             raise
         return None

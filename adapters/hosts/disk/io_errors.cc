@@ -7,6 +7,8 @@
 #include <cerrno>
 #include <utility>
 
+#include "adapters/hosts/disk/traced_thread.h"
+
 namespace causalcheck {
 namespace {
 
@@ -87,7 +89,8 @@ std::optional<IoErrors::Hit> IoErrors::hit_of(const FileCall& call, std::string_
                      client_calls_,
                      call_name(call),
                      std::string(name),
-                     hit.has_value()});
+                     hit.has_value(),
+                     traces_stacks ? TracedThread(call.thread).stack_depth() : 0});
   }
   return hit;
 }

@@ -66,7 +66,8 @@ class IoErrors {
   /// Ends the list.
   [[nodiscard]] std::vector<SeenFileCall> take_seen();
 
-  SiteLog sites{};  // of a node's calls that can fail
+  SiteLog sites{};             // of a node's calls that can fail
+  bool traces_stacks = false;  // of the listed calls
 
  private:
   [[nodiscard]] std::optional<Hit> decide(const FileCall& call, FileCallClass calls,

@@ -86,7 +86,7 @@ std::size_t TracedThread::read_memory(std::uint64_t address, void* into, std::si
   return static_cast<std::size_t>(std::max<ssize_t>(got, 0));
 }
 
-std::string TracedThread::caller_of_syscall() const {
+std::uint64_t TracedThread::stack_pointer() const {
   // We may hear of a call before its thread sleeps, and until then its registers are not shown.
   constexpr int kWaitsMax = 5000;
   std::string line;
@@ -94,12 +94,33 @@ std::string TracedThread::caller_of_syscall() const {
     if (!std::getline(std::ifstream(proc_ + "/syscall"), line) || line != "running") break;
     std::this_thread::sleep_for(std::chrono::microseconds(200));
   }
-  // The stack pointer follows the call's number and six arguments. `syscall` has pushed nothing.
+  // The stack pointer follows the call's number and six arguments.
   std::istringstream fields(line);
   std::array<std::uint64_t, 8> registers{};
   for (std::uint64_t& one : registers) fields >> std::hex >> one;
+  return fields ? registers.back() : 0;
+}
+
+// The stack of the first thread begins at a random place, and that of any other at a page.
+std::uint32_t TracedThread::stack_depth() const {
+  constexpr int kFieldsFromNameToStackStart = 26;
+  constexpr std::uint64_t kFirstStackBytesMax = 64U << 20U;
+  constexpr std::uint64_t kPageBytes = 4096;
+  std::string line;
+  std::getline(std::ifstream(proc_ + "/stat"), line);
+  std::istringstream fields(line.substr(line.rfind(')') + 1));
+  for (int i = 1; i < kFieldsFromNameToStackStart; ++i) fields >> line;
+  std::uint64_t start = 0;
+  fields >> start;
+  const std::uint64_t pointer = stack_pointer();
+  return static_cast<std::uint32_t>(
+      ((start - pointer < kFirstStackBytesMax ? start : 0) - pointer) % kPageBytes);
+}
+
+// `syscall` has pushed nothing.
+std::string TracedThread::caller_of_syscall() const {
   std::uint64_t caller = 0;
-  if (!fields || read_memory(registers.back(), &caller, sizeof caller) != sizeof caller) return "";
+  if (read_memory(stack_pointer(), &caller, sizeof caller) != sizeof caller) return "";
   const auto areas = memory_areas(proc_ + "/maps", caller, caller + 1);
   if (!areas || areas->empty()) return "";
   return std::filesystem::path(areas->front().file.name).filename();

@@ -60,6 +60,8 @@ class TracedThread {
   /// The name of the program or library whose code has called the C library's function `syscall`.
   /// It is known on x86-64 only, and means nothing for a call that was made in another way.
   [[nodiscard]] std::string caller_of_syscall() const;
+  /// The depth of the stack within a page, which is the same in every process for one call stack.
+  [[nodiscard]] std::uint32_t stack_depth() const;
   [[nodiscard]] std::optional<OpenFile> open_file(int file) const;
   /// Linux refuses to sync a descriptor that was opened with O_PATH.
   [[nodiscard]] bool can_sync(int file) const;
@@ -76,6 +78,7 @@ class TracedThread {
   [[nodiscard]] std::optional<MappingSync> mapping_sync_of(const FileCall& call) const;
 
  private:
+  [[nodiscard]] std::uint64_t stack_pointer() const;
   [[nodiscard]] std::optional<std::uint64_t> read_offset(std::uint64_t address) const;
   void read_buffers(const FileCall& call, FileWrite& write) const;
   void read_source(const FileCall& call, FileWrite& write) const;

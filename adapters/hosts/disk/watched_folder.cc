@@ -140,6 +140,11 @@ void WatchedFolder::begin_phase(std::optional<FilePhase> phase) {
   impl_->errors.begin_phase(phase);
 }
 
+void WatchedFolder::trace_stacks(bool traces) {
+  const std::lock_guard lock(impl_->mutex);
+  impl_->errors.traces_stacks = traces;
+}
+
 std::vector<SeenFileCall> WatchedFolder::take_seen_calls() {
   const std::lock_guard lock(impl_->mutex);
   return impl_->errors.take_seen();

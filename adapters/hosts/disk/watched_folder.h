@@ -112,6 +112,7 @@ class WatchedFolder {
   [[nodiscard]] bool has_failed_call() const;
   /// As in IoErrors.
   void begin_phase(std::optional<FilePhase> phase);
+  void trace_stacks(bool traces);
   [[nodiscard]] std::vector<SeenFileCall> take_seen_calls();
 
   /// As in SiteLog, for a node of a cluster.

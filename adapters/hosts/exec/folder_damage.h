@@ -35,6 +35,7 @@ class FolderDamage : public FolderCuts, protected DiskFaults {
     watched_folder().slow_down(delay, calls);
   }
   void aim_error(Runtime& runtime, const std::optional<ErrorAim>& aim) override;
+  void trace_stacks(bool traces) override { watched_folder().trace_stacks(traces); }
   [[nodiscard]] std::vector<SeenFileCall> take_file_calls() override {
     return watched_folder().take_seen_calls();
   }

@@ -6,10 +6,12 @@
 
 namespace causalcheck {
 
-KindShares::KindShares(const KindDeck& deck, const std::map<std::string, Time>& earlier) {
+KindShares::KindShares(const KindDeck& deck, const std::map<std::string, Time>& earlier,
+                       Time head_start) {
   for (const KindDeck::Card& card : deck.cards()) {
     const auto before = earlier.find(std::string(to_string(card.kind)));
     accounts_.push_back({card, before == earlier.end() ? Time() : before->second});
+    if (card.kind == KindOfRun::kNoFaults) accounts_.back().earlier -= head_start;
     all_shares_ += card.share;
   }
 }

@@ -17,8 +17,9 @@ namespace causalcheck {
 /// enough. Until its first run, its cost is guessed from its card and from the runs of the others.
 class KindShares {
  public:
-  /// `earlier` is the work of the kinds before a checkpoint, by their names.
-  KindShares(const KindDeck& deck, const std::map<std::string, Time>& earlier);
+  /// `earlier` is the work of the kinds before a checkpoint, by their names. The runs without
+  /// faults get `head_start` before any other kind, and on top of their share.
+  KindShares(const KindDeck& deck, const std::map<std::string, Time>& earlier, Time head_start);
 
   /// The kind that is furthest behind its share. With `only_short`, that of the short scripts and
   /// cascades.

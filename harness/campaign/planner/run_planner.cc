@@ -21,6 +21,7 @@ constexpr std::uint64_t kRunsBetweenLooks = 16;
 constexpr int kKindsAtScale = 3;
 constexpr std::uint64_t kSeedsPerSweepOfNodes = 8;
 constexpr Time kTimeOfAnySeed = std::chrono::seconds(2);
+constexpr Time kHeadStartMax = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -84,13 +85,19 @@ RunPlanner::Step RunPlanner::plan_step(std::uint32_t number, const PlannedWorker
                           options_.first_seed + options_.shard),
             target.kind == KindOfRun::kSweep ? std::optional(target.kind) : std::nullopt};
   };
-  const Target small{KindOfRun::kSmallProgram};
-  if (wants_small && lacks_first_small_programs(options_, summary)) return run_for(small, {});
+  // A program's second run counts as aimed too, and must not take the turn of the next one.
+  const auto small_program = [&] {
+    const Target small{KindOfRun::kSmallProgram};
+    const std::uint64_t own = job.small_programs.value_or(attempts_at(small, summary));
+    job.small_programs = own + 1;
+    return run_for(small, own * options_.jobs + number);
+  };
+  if (wants_small && lacks_first_small_programs(options_, summary)) return small_program();
   Evidence evidence;
   if (makes_targeted_runs()) evidence = look_at_evidence(job, worker, phase, summary);
   if (evidence.target && !evidence.can_wait) return run_for(*evidence.target, evidence.turn);
-  if (wants_small && are_small_programs_behind(options_, summary)) return run_for(small, {});
-  if (makes_targeted_runs() && evidence.can_hold && worker.deck != nullptr &&
+  if (wants_small && are_small_programs_behind(options_, summary)) return small_program();
+  if (makes_targeted_runs() && evidence.is_worth_runs && worker.deck != nullptr &&
       worker.deck->sweeps_nodes() && is_sweep_of_nodes_due(phase))
     return run_for({KindOfRun::kSweep}, sweeps_of_nodes_++);
   if (phase == BudgetPhase::kAfterSeeds) return {};
@@ -100,8 +107,8 @@ RunPlanner::Step RunPlanner::plan_step(std::uint32_t number, const PlannedWorker
   const Step step = choose_seed(job, worker.deck, is_over, evidence, summary);
   if (step.action != PlannedAction::kEnd) return step;
   if (evidence.target) return run_for(*evidence.target, evidence.turn);
-  if (wants_small) return run_for(small, {});
-  if (!evidence.can_hold || !options_.plans_evidence || worker.sites == nullptr) return step;
+  if (wants_small) return small_program();
+  if (!evidence.is_worth_runs || !options_.plans_evidence || worker.sites == nullptr) return step;
   for (const std::uint64_t seed : worker.sites->seeds_that_owe()) {
     if (job.resumed.insert(seed).second) return {PlannedAction::kTargetedRun, seed};
   }
@@ -131,7 +138,7 @@ RunPlanner::Evidence RunPlanner::look_at_evidence(Job& job, const PlannedWorker&
   job.summary = summary;
   CampaignSummary all;
   for (const Job& one : jobs_) all.merge(one.summary);
-  if (is_extra && !can_still_hold(all)) return {.can_hold = false};
+  if (is_extra && !is_worth_more_runs(all)) return {.is_worth_runs = false};
   std::optional<Target> target = wanted_target(options_.plan, all, worker.targets, phase,
                                                worker.deck != nullptr && worker.deck->can_race());
   const bool can_wait =
@@ -158,8 +165,9 @@ RunPlanner::Step RunPlanner::choose_seed(Job& job, const KindDeck* deck, bool is
     return {goes_on ? PlannedAction::kNextSeed : PlannedAction::kEnd};
 
   const std::lock_guard lock(mutex_);
-  if (!shares_) shares_.emplace(deck_.emplace(*deck), earlier_);
-  if (is_over && evidence.can_hold && options_.plans_evidence) {
+  if (!shares_)
+    shares_.emplace(deck_.emplace(*deck), earlier_, std::min(*options_.time / 10, kHeadStartMax));
+  if (is_over && evidence.is_worth_runs && options_.plans_evidence) {
     // Small programs have taken two thirds of the work.
     job.kind = shares_->next_owed(*options_.time / (summary.coverage.small_steps > 0 ? 3 : 1));
   }
@@ -183,7 +191,8 @@ std::optional<Time> RunPlanner::time_of_seed(const Step& step) {
   Time time = *options_.time - work;
   if (step.kind && is_at_scale(*step.kind) && options_.max_time)
     time = (*options_.max_time - clock_.elapsed()) / kKindsAtScale;
-  if (step.kind == KindOfRun::kLife || step.kind == KindOfRun::kSweep) {
+  if (step.kind == KindOfRun::kLife || step.kind == KindOfRun::kNoFaults ||
+      step.kind == KindOfRun::kSweep) {
     const Time soon = std::min(2 * (work + kTimeOfAnySeed), *options_.time);
     const std::lock_guard lock(mutex_);
     time = shares_->lack_of(*step.kind, soon * options_.jobs) / options_.jobs;

@@ -73,6 +73,7 @@ class RunPlanner {
     bool follows_target = false;
     std::optional<KindOfRun> kind{};    // of its current seed, if the planner has chosen that
     std::set<std::uint64_t> resumed{};  // the seeds of surveys
+    std::optional<std::uint64_t> small_programs{};  // the seeds of those that it has had
   };
   struct Evidence {
     std::optional<Target> target{};
@@ -80,7 +81,7 @@ class RunPlanner {
     bool can_wait = false;   // no verdict depends on it
     bool wants_seeds = false;
     bool wants_short_runs = false;
-    bool can_hold = true;
+    bool is_worth_runs = true;
   };
 
   [[nodiscard]] BudgetPhase phase(bool has_seeds) const;

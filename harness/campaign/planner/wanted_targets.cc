@@ -140,7 +140,7 @@ bool wants_small_program(const CampaignOptions& options, const CampaignSummary& 
   if (made > work.small_steps) return false;
   if (lacks_first_small_programs(options, summary)) return true;
   if (phase == BudgetPhase::kOvertime) {
-    return can_still_hold(summary) && made * options.jobs < kSmallProgramsMin &&
+    return is_worth_more_runs(summary) && made * options.jobs < kSmallProgramsMin &&
            work.small_steps * options.jobs < kSmallStepsMin;
   }
   return are_small_programs_behind(options, summary);

@@ -82,6 +82,12 @@ bool has_old_store(const PlanOptions& options, const Plan& plan) {
          options.variety.value_or(Variety{}).events;
 }
 
+// Without faults, a long life shows a wrong statement sooner than any other run.
+bool is_calm_life(const PlanOptions& options, const Plan& plan) {
+  return kind_of(plan) == KindOfRun::kNoFaults && one_seed_in(2, plan.seed, 901) &&
+         life_scale_of(plan.seed) == 0 && options.variety.value_or(Variety{}).events;
+}
+
 /// Makes `plan` one that runs `script`, and arms `faults`.
 void use_script(CallScript script, FaultSet faults, Plan& plan) {
   plan.workload = {};
@@ -185,12 +191,13 @@ Result<FlawedCase> worst_case(const std::vector<ImageCase>& cases,
 
 }  // namespace
 
-bool FolderPlanner::is_too_large(const PlanOptions& options, const Plan& plan, Time time) const {
+bool FolderPlanner::is_too_large(const PlanOptions& options, const Plan& plan) const {
   if (budget_ != Budget::kTime) return false;
   // Aging cannot end early, so a slow store needs a long campaign for it.
   if (has_old_store(options, plan))
-    return recorded_call_ * static_cast<int>(kAgingCallsMax) > time / 2;
-  return kind_of(plan) == KindOfRun::kLife && time < kBudgetOfScale.at(life_scale_of(plan.seed));
+    return recorded_call_ * static_cast<int>(kAgingCallsMax) > pace_.time / 2;
+  return kind_of(plan) == KindOfRun::kLife &&
+         pace_.time < kBudgetOfScale.at(life_scale_of(plan.seed));
 }
 
 bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
@@ -201,6 +208,13 @@ bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
   resumes_sweep_ = false;
   using enum KindOfRun;
   const std::optional<KindOfRun> kind = kind_of(plan);
+  if (is_calm_life(options, plan)) {
+    plan.kind = to_string(kLife);
+    choose_menu(options, plan);
+    begin_life({}, plan);
+    plan.kind = to_string(kNoFaults);
+    return true;
+  }
   if (kind != kCrashImages && kind != kIoErrors && kind != kSweep && kind != kLife) return false;
   choose_menu(options, plan);
   kinds_ = faults_of(options.faults) & kWithImages;
@@ -216,11 +230,15 @@ bool FolderPlanner::complete(const PlanOptions& options, Plan& plan) {
     draw_script(faults_of(options.faults) & (kCuts | FaultSet{FaultKind::kIoError}), plan);
     return true;
   }
-  draw_script(faults_of(plan.faults) & kFaultsOfFolder, plan);
+  begin_life(faults_of(plan.faults) & kFaultsOfFolder, plan);
+  return true;
+}
+
+void FolderPlanner::begin_life(FaultSet faults, Plan& plan) {
+  draw_script(faults, plan);
   stage_ = Stage::kLives;
   may_end_at_ = places_to_end(plan.script);
   scale_ = life_scale_of(plan.seed);
-  return true;
 }
 
 void FolderPlanner::choose_menu(const PlanOptions& options, Plan& plan) {
@@ -362,21 +380,33 @@ bool FolderPlanner::begin_sweep(Plan& plan) {
     return false;
   }
   plan.store = menu_->contract.is_owned ? StoreNeed::kDisposable : StoreNeed::kAny;
-  add_witnesses(*menu_, script_);
   add_invariants(*menu_, script_.reads);
-  use_script(sweep_.begin(script_, plan.seed, kinds_.contains(FaultKind::kPowerLoss)), {}, plan);
-  return true;
+  ImageScript young = script_;
+  add_witnesses(*menu_, young);
+  sweep_.begin(std::move(young), plan.seed, kinds_.contains(FaultKind::kPowerLoss));
+  swept_ = plan;
+  return go_on_with_sweep(plan);
+}
+
+// After the first survey, which shows whether the store is too slow for it.
+void FolderPlanner::add_old_store_to_sweep(Time of_a_call) {
+  if (!options_.variety.value_or(Variety{}).events ||
+      of_a_call * static_cast<int>(kAgingCallsMax) > pace_.cap / 8)
+    return;
+  ShapeDraws draws(split_mix(swept_.seed) + 15);
+  ImageScript old = script_;
+  if (add_aging(*menu_, draws, old)) sweep_.add_old_store(std::move(old));
 }
 
 bool FolderPlanner::go_on_with_sweep(Plan& plan) {
   const bool goes_on =
       resumes_sweep_ ? sweep_.owes_runs() : sweep_runs_ < kRunsOfASurvey || has_room_for_sweep();
-  if (!goes_on) return false;
+  if (!goes_on && !sweep_.owes_surveys()) return false;
   std::optional<CallScript> script = sweep_.next();
   if (!script) return false;
-  ++sweep_runs_;
+  if (!sweep_.is_surveying()) ++sweep_runs_;
+  plan = swept_;
   use_script(*std::move(script), {}, plan);
-  stage_ = Stage::kSweeps;
   return true;
 }
 
@@ -385,6 +415,7 @@ void FolderPlanner::begin_run(const Plan& plan) {
   if (stage_ == Stage::kRecords)
     disk_.record_images(kinds_of_round(), plan.seed, script_.aging_calls);
   if (stage_ == Stage::kForces) disk_.force_image(suspect_);
+  if (stage_ == Stage::kSweeps) disk_.trace_stacks(sweep_.is_surveying());
 }
 
 bool FolderPlanner::skips_call(std::size_t place) {
@@ -405,8 +436,11 @@ bool FolderPlanner::end_run(Plan& plan) {
     recorded_call_ = recorded_call_ == Time() ? each : std::min(recorded_call_, each);
   }
   if (stage_ == Stage::kSweeps) {
+    disk_.trace_stacks(false);
     sweep_.note_run(disk_.take_file_calls());
-    swept_for_ += pace_.work() - began_;
+    const Time took = pace_.work() - began_;
+    if (sweep_.is_in_first_survey()) add_old_store_to_sweep(took / std::ssize(plan.script));
+    swept_for_ += took;
   }
   if (stage_ == Stage::kLives) stage_ = Stage::kDone;
   const std::optional<std::size_t> first = std::exchange(skipped_from_, std::nullopt);
@@ -421,6 +455,7 @@ bool FolderPlanner::end_run(Plan& plan) {
 
 Attempt<bool> FolderPlanner::go_on(Plan& plan, const History& history,
                                    const std::function<bool()>& is_stopped) {
+  if (stage_ == Stage::kSweeps && !is_stopped() && go_on_with_sweep(plan)) return true;
   const Stage stage = std::exchange(stage_, Stage::kDone);
   if (stage == Stage::kConfirms) {
     // A failure that --known accepts does not break its run.
@@ -433,7 +468,6 @@ Attempt<bool> FolderPlanner::go_on(Plan& plan, const History& history,
     return true;
   }
   if (stage == Stage::kContinues) return !is_stopped() && take_next_run(plan);
-  if (stage == Stage::kSweeps) return !is_stopped() && go_on_with_sweep(plan);
   if (stage != Stage::kRecords) return false;
   continuations_.clear();
   cases_ = disk_.finish_recording();

@@ -43,6 +43,8 @@ class FolderPlanner {
   struct Pace {
     std::function<Time()> work{};
     std::function<bool()> is_seed_over{};
+    Time time = Time::max();  // of the campaign
+    Time cap = Time::max();
   };
 
   /// What a table adds. The pointers outlive the planner.
@@ -62,12 +64,16 @@ class FolderPlanner {
         pace_(std::move(pace)),
         table_(table) {}
 
-  /// Whether a campaign with this `time` has no room for the old store that `plan` would make.
-  [[nodiscard]] bool is_too_large(const PlanOptions& options, const Plan& plan, Time time) const;
+  /// Whether a campaign has no time for the old store that `plan` would make.
+  [[nodiscard]] bool is_too_large(const PlanOptions& options, const Plan& plan) const;
   /// Gives `plan`, which has its kind, a script. False if that kind is none of these.
   [[nodiscard]] bool complete(const PlanOptions& options, Plan& plan);
   /// Whether that plan is one whose images are read.
   [[nodiscard]] bool records() const { return stage_ == Stage::kRecords; }
+  /// Whether that plan has one error of a sweep, whose other sites matter even if it breaks.
+  [[nodiscard]] bool aims_error() const {
+    return stage_ == Stage::kSweeps && !sweep_.is_surveying();
+  }
   /// Before each run of that plan.
   void begin_run(const Plan& plan);
   /// As RunnerOptions::skips_call. A long life makes no more calls once it has had its time. Its
@@ -75,17 +81,17 @@ class FolderPlanner {
   [[nodiscard]] bool skips_call(std::size_t place);
   /// After each run: takes the calls that were skipped out of `plan`. True if there were any.
   bool end_run(Plan& plan);
-  /// After a run that did not break: whether `plan` has become another one to run.
+  /// After a run that did not break, or `aims_error`: whether `plan` has become another one to run.
   /// Errors: an image could not be written, or the user's model failed.
   [[nodiscard]] Attempt<bool> go_on(Plan& plan, const History& history,
                                     const std::function<bool()>& is_stopped);
   /// So many images are read even if they take longer than their share of the time.
   void require_images(std::uint64_t count) { images_required_ = count; }
   /// During `go_on`: whether some of those, or the images of the first young store or of a tour,
-  /// are still to be read, or the seed has come back for the sites that it owes.
+  /// are still to be read, or the seed has surveys left, or has come back for its sites.
   [[nodiscard]] bool owes_work() const {
-    return resumes_sweep_ || lacks_images() || (owes_young_store_ && !cases_.empty()) || tour_ ||
-           next_tour();
+    return resumes_sweep_ || (stage_ == Stage::kSweeps && sweep_.owes_surveys()) ||
+           lacks_images() || (owes_young_store_ && !cases_.empty()) || tour_ || next_tour();
   }
   /// Adds the images that were read and the sites that got errors since the last call.
   void add_news(FaultTallies& tallies, Coverage& coverage);
@@ -128,6 +134,8 @@ class FolderPlanner {
   [[nodiscard]] bool has_room_for_sweep() const;
   [[nodiscard]] bool begin_sweep(Plan& plan);
   [[nodiscard]] bool go_on_with_sweep(Plan& plan);
+  void add_old_store_to_sweep(Time of_a_call);
+  void begin_life(FaultSet faults, Plan& plan);
 
   DiskFaults& disk_;
   SiteLedger& sites_;
@@ -161,9 +169,10 @@ class FolderPlanner {
   std::set<std::string> known_refusals_{};
   FaultTallies news_{};
   ErrorSweep sweep_{sites_};
+  Plan swept_{};  // without a script; the search for the cause of a failure changes its plan
   bool resumes_sweep_ = false;
   Time swept_for_{};              // in the runs of this seed
-  std::uint32_t sweep_runs_ = 0;  // of this seed, after the survey
+  std::uint32_t sweep_runs_ = 0;  // of this seed, after the surveys
 };
 
 }  // namespace causalcheck

@@ -21,6 +21,7 @@ constexpr std::size_t kKeysOfAnImageMax = 96;
 constexpr std::size_t kValueBytesOfARunMax = 8'000'000;
 constexpr std::size_t kOperationsOfAnImage = 6;
 constexpr std::size_t kLinkedCallsMax = 40;
+constexpr double kRowsOfAScan = 30;
 constexpr std::size_t kValueOfLaterWrite = 999'999;
 
 ScriptEntry entry_calling(Invocation call) {
@@ -135,6 +136,61 @@ CallScript last_calls(CallScript calls, std::size_t length) {
   return calls;
 }
 
+// Equal values stay equal, for conditional writes.
+void lengthen_to(std::size_t bytes, const Pools& pools, ShapeDraws& draws, CallScript& script) {
+  const std::size_t bytes_max = std::clamp<std::size_t>(
+      longest_value(pools), 1, std::min(bytes, kValueBytesOfARunMax / (script.size() + 1)));
+  std::map<Datum, Datum> longer;
+  const auto lengthened = [&](const Datum& value) {
+    if (value.is_number() || !is_plain(value)) return value;
+    const auto [place, is_new] = longer.try_emplace(value);
+    if (!is_new) return place->second;
+    std::string text = value.is_text() ? value.text() : value["$bytes"].text();
+    for (std::uint32_t left = draws.below(bytes_max) * (value.is_text() ? 1 : 2); left > 0;
+         --left) {
+      text += static_cast<char>('a' + draws.below(value.is_text() ? 26 : 6));
+    }
+    return place->second = value.is_text() ? Datum(text) : Datum::of_object({{"$bytes", text}});
+  };
+  for (ScriptEntry& entry : script) {
+    const ApiVerbRow& row = row_of(entry.invocation.verb);
+    if (!entry.is(Verb::kInvoke) || !(row.names_keys() || row.is_on_log())) continue;
+    entry.invocation = with_values(entry.invocation, lengthened);
+  }
+}
+
+/// They leave most of the store unread, so that the later reads still have to use its files.
+CallScript scans_from_both_ends(const ApiMenu& menu) {
+  const auto allows = [&](const char* name) {
+    return menu.contract.ranges.is_null() || menu.contract.ranges.lists(name);
+  };
+  Datum range = Datum::of_object({});
+  if (allows("limit")) range = range.with("limit", Datum::of_number(kRowsOfAScan));
+  Invocation scan = first_way_of(menu, ApiVerb::kScan);
+  scan.arguments = Datum::of_list({range});
+  CallScript scans{entry_calling(scan)};
+  scan.arguments = Datum::of_list({range.with("reverse", Datum::of_boolean(true))});
+  if (allows("reverse")) scans.push_back(entry_calling(scan));
+  return scans;
+}
+
+bool has_room_for_keys(std::size_t count, const ApiMenu& menu, const ImageScript& script) {
+  return calls_verb(script.reads, ApiVerb::kGet) && script.later_write && !menu.contract.capacity &&
+         menu.pools.keys_max >= script.calls.size() + count;
+}
+
+/// A call of a key that no drawn call has.
+ScriptEntry call_of_witness(ApiVerb verb, std::size_t number, std::vector<Datum> arguments,
+                            const ApiMenu& menu) {
+  arguments.insert(arguments.begin(),
+                   menu.contract.has_number_keys
+                       ? Datum::of_number(static_cast<double>(kManyKeysMax - number))
+                       : Datum('w' + std::to_string(number)));
+  Invocation call = first_way_of(menu, verb);
+  call.arguments = Datum::of_list(std::move(arguments));
+  return entry_calling(std::move(call));
+}
+
 }  // namespace
 
 CallScript ImageScript::whole() const {
@@ -195,28 +251,8 @@ std::size_t ImageScript::strict_reads() const {
 
 bool ImageScript::only_reads() const { return !is_of_api(reads) || settle_in(reads) == 0; }
 
-// Equal values stay equal, for conditional writes.
 void lengthen_values(const Pools& pools, ShapeDraws& draws, CallScript& script) {
-  const std::size_t drawn = draws.one_of<8>({1, 100, 700, 4900, 1, 100, 300, 700});
-  const std::size_t bytes_max = std::clamp<std::size_t>(
-      longest_value(pools), 1, std::min(drawn, kValueBytesOfARunMax / (script.size() + 1)));
-  std::map<Datum, Datum> longer;
-  const auto lengthened = [&](const Datum& value) {
-    if (value.is_number() || !is_plain(value)) return value;
-    const auto [place, is_new] = longer.try_emplace(value);
-    if (!is_new) return place->second;
-    std::string text = value.is_text() ? value.text() : value["$bytes"].text();
-    for (std::uint32_t left = draws.below(bytes_max) * (value.is_text() ? 1 : 2); left > 0;
-         --left) {
-      text += static_cast<char>('a' + draws.below(value.is_text() ? 26 : 6));
-    }
-    return place->second = value.is_text() ? Datum(text) : Datum::of_object({{"$bytes", text}});
-  };
-  for (ScriptEntry& entry : script) {
-    const ApiVerbRow& row = row_of(entry.invocation.verb);
-    if (!entry.is(Verb::kInvoke) || !(row.names_keys() || row.is_on_log())) continue;
-    entry.invocation = with_values(entry.invocation, lengthened);
-  }
+  lengthen_to(draws.one_of<8>({1, 100, 700, 4900, 1, 100, 300, 700}), pools, draws, script);
 }
 
 ImageScript lowered(const ImageScript& script) {
@@ -268,21 +304,39 @@ ImageScript image_script_of(const CallScript& drawn, const ApiMenu& menu, std::s
 
 void add_witnesses(const ApiMenu& menu, ImageScript& script) {
   constexpr std::size_t kWitnesses = 24;
-  if (!calls_verb(script.reads, ApiVerb::kGet) || !script.later_write || menu.contract.capacity ||
-      menu.pools.keys_max < script.calls.size() + kWitnesses)
-    return;
+  if (!has_room_for_keys(kWitnesses, menu, script)) return;
   for (std::size_t i = 0; i < kWitnesses; ++i) {
-    const Datum key = menu.contract.has_number_keys
-                          ? Datum::of_number(static_cast<double>(kManyKeysMax - i))
-                          : Datum('w' + std::to_string(i));
-    Invocation put = first_way_of(menu, ApiVerb::kPut);
-    put.arguments =
-        Datum::of_list({key, plain_value(menu.contract.values, kValueOfLaterWrite - 1 - i)});
-    script.calls.insert(script.calls.begin(), entry_calling(std::move(put)));
-    Invocation get = first_way_of(menu, ApiVerb::kGet);
-    get.arguments = Datum::of_list({key});
-    script.reads.insert(script.reads.begin() + 1, entry_calling(std::move(get)));
+    const Datum value = plain_value(menu.contract.values, kValueOfLaterWrite - 1 - i);
+    script.calls.insert(script.calls.begin(), call_of_witness(ApiVerb::kPut, i, {value}, menu));
+    script.reads.insert(script.reads.begin() + 1, call_of_witness(ApiVerb::kGet, i, {}, menu));
   }
+}
+
+bool add_aging(const ApiMenu& menu, ShapeDraws& draws, ImageScript& script) {
+  constexpr std::uint32_t kKeys = 120;
+  constexpr std::size_t kValueBytesMax = 1000;
+  if (!script.later_write) return false;
+  const bool is_log = row_of(verb_called_by(*script.later_write)).is_on_log();
+  if (!is_log && !has_room_for_keys(kKeys, menu, script)) return false;
+  CallScript writes;
+  for (std::size_t i = 0; i < kAgingCallsMax; ++i) {
+    const Datum value = plain_value(menu.contract.values, kValueOfLaterWrite - 1 - i);
+    if (is_log) {
+      Datum& arguments = writes.emplace_back(*script.later_write).invocation.arguments;
+      arguments = Datum::of_list({arguments.at(0), value});
+    } else {
+      // The keys get fewer, so that the last values of some lie in the oldest files.
+      const auto keys = static_cast<std::uint32_t>(kKeys - i * kKeys / kAgingCallsMax);
+      writes.push_back(call_of_witness(ApiVerb::kPut, draws.below(keys), {value}, menu));
+    }
+  }
+  lengthen_to(kValueBytesMax, menu.pools, draws, writes);
+  script.calls.insert_range(script.calls.begin(), writes);
+  for (std::size_t i = 0; !is_log && i < kKeys; ++i)
+    script.reads.insert(script.reads.begin() + 1, call_of_witness(ApiVerb::kGet, i, {}, menu));
+  if (!is_log && menu_has(menu, ApiVerb::kScan))
+    script.reads.insert_range(script.reads.begin() + 1, scans_from_both_ends(menu));
+  return true;
 }
 
 ImageScript image_script_of_life(const CallScript& life, const ApiMenu& menu, std::size_t length,

@@ -52,6 +52,10 @@ void lengthen_values(const Pools& pools, ShapeDraws& draws, CallScript& script);
 /// of the store hold something whose loss shows. It does nothing unless `script` is of a map.
 void add_witnesses(const ApiMenu& menu, ImageScript& script);
 
+/// Makes `script` begin with `kAgingCallsMax` writes of long values, and read their keys. False if
+/// it is of neither a map with room for those nor a log.
+[[nodiscard]] bool add_aging(const ApiMenu& menu, ShapeDraws& draws, ImageScript& script);
+
 /// `image_script_of` for a long life: its calls up to some point after the fill, of which only the
 /// last `length` get images. It has no calls if the life has too few.
 [[nodiscard]] ImageScript image_script_of_life(const CallScript& life, const ApiMenu& menu,

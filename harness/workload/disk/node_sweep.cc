@@ -7,6 +7,7 @@
 #include "harness/faults/file_sites.h"
 #include "harness/workload/plan/long_fault.h"
 #include "harness/workload/plan/split_mix.h"
+#include "harness/workload/table/fault_draws.h"
 
 namespace causalcheck {
 namespace node_sweep {
@@ -37,6 +38,7 @@ void NodeSweep::begin(const Plan& plan, const LongFaultOptions& options, const A
   options_ = options;
   runs_ = 0;
   survey_.clear();
+  kills_in_recovery_.clear();
   phases_.clear();
   for (const Invocation& method : menu.methods) {
     if (method.verb == ApiVerb::kMaintain) phases_.push_back(method.method());
@@ -87,10 +89,11 @@ std::vector<LongFault> NodeSweep::faults_at_sites() {
   using node_sweep::kWritesMin, node_sweep::kWritesMax;
   ShapeDraws draws(split_mix(blank_.seed) + runs_);
   std::size_t count = node_sweep::faults_of_a_run(options_);
-  if (const std::size_t owed = ledger_.owed_in(survey_); owed > 0) count = std::min(count, owed);
+  const SiteLedger::Survey& sites = owes_kills_in_recovery() ? kills_in_recovery_ : survey_;
+  if (const std::size_t owed = ledger_.owed_in(sites); owed > 0) count = std::min(count, owed);
   std::size_t writes_left = node_sweep::kWritesOfARunMax;
   std::vector<LongFault> faults;
-  for (const SiteLedger::Turn& turn : ledger_.take_turns(survey_, count, draws)) {
+  for (const SiteLedger::Turn& turn : ledger_.take_turns(sites, count, draws)) {
     auto [phase, call] = parts_of_site(turn.site.name);
     const bool is_serving = phase == kServingPhase;
     const std::uint32_t skipped =
@@ -120,6 +123,8 @@ void NodeSweep::take_survey(const SitesOfNodes& sites, std::size_t calls) {
       // While the nodes serve, any call of a site is as good as another.
       const bool is_serving = parts_of_site(name).first == kServingPhase;
       survey_[{*fault, name}] = is_serving ? 1 : count.calls;
+      if (kCuts.contains(*fault) && parts_of_site(name).first == kRecoveryPhase)
+        kills_in_recovery_[{*fault, name}] = count.calls;
       if (is_serving) calls_to_reach_[name] = 1 + calls / count.calls;
     }
   }

@@ -35,6 +35,10 @@ class NodeSweep {
   [[nodiscard]] bool is_resumed() const { return is_resumed_; }
   [[nodiscard]] bool has_sites() const { return !survey_.empty(); }
   [[nodiscard]] bool owes_runs() const { return ledger_.owed_in(survey_) > 0; }
+  /// Other runs seldom reach the file calls that a server makes before it opens its port.
+  [[nodiscard]] bool owes_kills_in_recovery() const {
+    return ledger_.owed_in(kills_in_recovery_) > 0;
+  }
   /// Of this seed, with its survey.
   [[nodiscard]] std::uint32_t runs() const { return runs_; }
 
@@ -51,6 +55,7 @@ class NodeSweep {
   bool is_resumed_ = false;
   std::uint32_t runs_ = 0;
   SiteLedger::Survey survey_{};
+  SiteLedger::Survey kills_in_recovery_{};  // a part of it, which comes first
   /// For each site of kServingPhase, the calls of clients that it takes to reach it once.
   std::map<std::string, std::size_t> calls_to_reach_{};
 };

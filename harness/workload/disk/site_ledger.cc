@@ -1,10 +1,15 @@
 #include "harness/workload/disk/site_ledger.h"
 
 #include <algorithm>
+#include <iterator>
+#include <tuple>
 #include <utility>
 
 namespace causalcheck {
 namespace {
+
+// In compiled code a site has a few stacks. A compiler that works at run time makes ever more.
+constexpr std::uint32_t kStacksOwedMax = 32;
 
 /// The last and the first.
 std::size_t calls_owed(std::size_t calls) { return std::min<std::size_t>(calls, 2); }
@@ -14,12 +19,17 @@ std::size_t calls_owed(std::size_t calls) { return std::min<std::size_t>(calls, 
 void SiteLedger::add_survey(std::uint64_t seed, const Survey& survey) {
   const std::lock_guard lock(mutex_);
   std::erase_if(surveys_, [this](const auto& earlier) { return !owes(earlier.second); });
-  for (const auto& [site, calls] : survey) accounts_.try_emplace(site);
+  for (const auto& [site, calls] : survey) {
+    const auto rank = std::distance(accounts_.lower_bound({site.fault, site.name}),
+                                    accounts_.upper_bound({site.fault, site.name, UINT32_MAX}));
+    accounts_.try_emplace(site, Account{.rank = static_cast<std::uint32_t>(rank)});
+  }
   surveys_[seed] = survey;
 }
 
 bool SiteLedger::is_owed(const Survey::value_type& site) const {
   const Account& account = accounts_.at(site.first);
+  if (account.rank > 0) return account.tries == 0 && account.rank < kStacksOwedMax;
   return account.tries < calls_owed(site.second) + (account.was_hit ? 0 : 1);
 }
 
@@ -36,7 +46,8 @@ std::vector<SiteLedger::Turn> SiteLedger::take_turns(const Survey& survey, std::
     std::swap(sites.back(), sites[draws.below(sites.size())]);
   }
   std::ranges::stable_sort(sites, {}, [this](const Survey::value_type* site) {
-    return std::pair(!is_owed(*site), accounts_.at(site->first).tries);
+    const Account& account = accounts_.at(site->first);
+    return std::tuple(!is_owed(*site), account.tries, account.rank);
   });
   sites.resize(std::min(count, sites.size()));
   std::vector<Turn> turns;

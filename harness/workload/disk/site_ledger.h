@@ -17,12 +17,14 @@ namespace causalcheck {
 /// each. It decides which site is next, for stores in folders and for servers. Thread-safe.
 ///
 /// A survey is a run that lists sites. Its seed *owes* runs until each of them has had a fault at
-/// its last and its first call, and one more try if none of those has hit.
+/// its last and its first call, and one more try if none of those has hit. Further sites that
+/// differ from it only in their stack are owed one fault each.
 class SiteLedger {
  public:
   struct Site {
     FaultKind fault = FaultKind::kIoError;
-    std::string name{};  // "maintain: fsync of *.log"
+    std::string name{};       // "maintain: fsync of *.log"
+    std::uint32_t stack = 0;  // as in SeenFileCall
     auto operator<=>(const Site&) const = default;
   };
   /// How many calls of each site a fault can be aimed at.
@@ -37,8 +39,8 @@ class SiteLedger {
   };
 
   void add_survey(std::uint64_t seed, const Survey& survey);
-  /// Up to `count` different sites of `survey`. Those that are owed come first, and then those with
-  /// the fewest tries.
+  /// Up to `count` different sites of `survey`. Those that are owed come first, then those with
+  /// the fewest tries, and then the earlier stacks of a name, whose runs are shorter.
   [[nodiscard]] std::vector<Turn> take_turns(const Survey& survey, std::size_t count,
                                              ShapeDraws& draws);
   void note_hit(const Site& site);
@@ -53,6 +55,7 @@ class SiteLedger {
   struct Account {
     std::uint32_t tries = 0;
     bool was_hit = false;
+    std::uint32_t rank = 0;  // so many sites of its name were listed before it
   };
 
   // These need `mutex_`.

@@ -190,7 +190,7 @@ constexpr auto kRows = std::to_array<Row>({
     {kSweep, "sweep", "a table in a folder with `io-error`, or a cluster with faults of disks",
      "aims a fault at each site of the store's file calls", of_error_sweeps},
     {kNoFaults, "no-faults", "a folder with `crash` or `power-loss`",
-     "is short and has no faults, which makes it much quicker than the others", of_no_faults},
+     "is a short run or a soak run without faults, which is much quicker", of_no_faults},
     {kCascade, "cascade", "older adapters",
      "lets writers and readers answer each other, without a script", of_cascades},
     {kSmallProgram, "small-program", "a simulation",

@@ -12,7 +12,7 @@ namespace {
 /// Makes the numeric options of `plan` mostly the smallest ones, all at once.
 void draw_small_options(const TableOffer& offer, Plan& plan) {
   ShapeDraws draws(split_mix(plan.seed) + 13);
-  if (draws.one_in(4)) return;
+  if (draws.one_in(4) && kind_of(plan) != KindOfRun::kSweep) return;  // a test has few sweeps
   for (const auto& [name, choices] : offer.options.members()) {
     // Zero and less often stand for "no limit".
     const auto size = [](const Datum& one) { return std::pair(one.number() <= 0, one.number()); };
@@ -37,7 +37,8 @@ void draw_options(const TableOffer& offer, Plan& plan) {
         takes_turns ? (plan.turn.value_or(0) + 1) % count : draws.below(count);
     if ((takes_turns || draws.between(1, 4) <= of_four) && choice != 0) plan.options[name] = choice;
   }
-  if (kind == KindOfRun::kLife || kind == KindOfRun::kBurst) draw_small_options(offer, plan);
+  if (kind == KindOfRun::kLife || kind == KindOfRun::kBurst || kind == KindOfRun::kSweep)
+    draw_small_options(offer, plan);
 }
 
 }  // namespace causalcheck
