@@ -26,7 +26,7 @@ set(CAUSALCHECK_CAMPAIGN_CODE "harness/(campaign|report/regression|report/summar
 
 # The folders in which runs and checks spend little time. A quick build compiles them with -Og.
 set(CAUSALCHECK_COLD_CODE ${CAUSALCHECK_CAMPAIGN_CODE} "(adapters|harness/store|harness/support)/[^/]+$"
-  "adapters/(folder|protocols/scenarios|support|sync)/" "adapters/hosts/(child|cluster|disk|exec|s3_endpoint|virtual_time)/"
+  "adapters/(folder|protocols/scenarios|support|sync)/" "adapters/hosts/(child|cluster|disk|exec|maelstrom|s3_endpoint|virtual_time)/"
   "adapters/stores/(etcd|leveldb|lmdb|postgres|redis|rocksdb|s3|sqlite)/"
   "checker/(clocks|explain|holdback|shorthand|views)/"
   "harness/(cli|doctor|faults/proxy|report|search|support/text|sync|testing)/"
