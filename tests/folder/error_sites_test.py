@@ -83,7 +83,7 @@ class Surveys(FolderTest):
         self.assertIn("write of next.repair", self.found("repair-write"))
 
     def test_an_error_that_loses_only_later_writes(self):
-        self.assertIn("open of log failed", self.found("maintains stale-log"))
+        self.assertIn("openat of log failed", self.found("maintains stale-log"))
 
     def test_an_error_between_the_first_and_the_last_call_of_a_site(self):
         self.assertIn("write of log failed", self.found("middle-write"))
