@@ -29,6 +29,33 @@ if not library.tchdbopen(db, sys.argv[1].encode(), writer | create | sync):
     print(library.tchdberrmsg(library.tchdbecode(db)).decode())
 library.tchdbclose(db)
 """
+USE_ROCKSDB = """
+import sys
+from ctypes import *
+library, error = CDLL('librocksdb.so.7.8'), c_char_p()
+def call(name, *arguments, result=c_void_p):
+    getattr(library, 'rocksdb_' + name).restype = result
+    return result(getattr(library, 'rocksdb_' + name)(*arguments))
+options = call('options_create')
+for name, value in ('create_if_missing', 1), ('target_file_size_base', 2048), ('max_file_opening_threads', 1), ('compression', 0):
+    call('options_set_' + name, options, c_uint64(value))
+db = call('open', options, sys.argv[1].encode(), byref(error))
+if error.value:
+    sys.exit()
+for _ in sys.argv[2:]:
+    for key in range(40):
+        call('put', db, call('writeoptions_create'), b'%02d' % key, c_size_t(2), b'x' * 900, c_size_t(900), byref(error))
+    call('compact_range', db, None, c_size_t(0), None, c_size_t(0))
+cursor, rows = call('create_iterator', db, call('readoptions_create')), 0
+call('iter_seek_to_last', cursor)
+while call('iter_valid', cursor, result=c_bool):
+    rows += 1
+    call('iter_prev', cursor)
+call('iter_get_error', cursor, byref(error))
+print('' if error.value else rows)
+call('iter_destroy', cursor)
+call('close', db)
+"""
 USE_XAPIAN = """
 import sys, xapian
 db = xapian.WritableDatabase(sys.argv[1], xapian.DB_CREATE_OR_OPEN | xapian.DB_FULL_SYNC)
@@ -160,6 +187,17 @@ def leveldb_with_a_manifest_that_ends_in_zeros(folder: pathlib.Path) -> object:
     return open_after_a_torn_manifest(folder, "leveldb")
 
 
+def rocksdb_with_a_failed_read_in_a_reverse_scan(folder: pathlib.Path) -> object:
+    use = [sys.executable, "-c", USE_ROCKSDB, str(folder)]
+    require(subprocess.check_output([*use, "write", "again"], text=True).strip() == "40", "it fails without an error")
+    table = sorted(folder.resolve().glob("*.sst"))[-2]
+    for read in range(1, 9):
+        strace = ["strace", "-f", "-o", os.devnull, "-P", str(table), f"--inject=pread64:error=EIO:when={read}"]
+        if (rows := subprocess.check_output([*strace, *use], text=True).strip()) not in ("", "40"):
+            return f"{rows} of 40 rows, and no error"
+    raise RuntimeError("each scan was whole, or reported the error")
+
+
 def rocksdb_with_a_manifest_that_ends_in_zeros(folder: pathlib.Path) -> object:
     return open_after_a_torn_manifest(folder, "rocksdb")
 
@@ -271,7 +309,7 @@ if not shutil.which("strace"):
     sys.exit("This needs strace.")
 shown = [show(one) for one in (
     sqlite_with_a_flipped_bit, leveldb_with_a_flipped_bit, leveldb_with_a_put_after_a_full_disk,
-    leveldb_with_a_manifest_that_ends_in_zeros, rocksdb_with_a_manifest_that_ends_in_zeros,
+    leveldb_with_a_manifest_that_ends_in_zeros, rocksdb_with_a_manifest_that_ends_in_zeros, rocksdb_with_a_failed_read_in_a_reverse_scan,
     lmdb_with_a_flipped_bit, lmdb_with_a_truncated_file, lmdb_with_half_of_its_first_write,
     tdb_with_a_part_of_its_first_write, tokyo_cabinet_with_a_kill_in_its_first_open, xapian_with_a_power_loss_after_a_commit,
     xapian_with_a_power_loss_after_its_first_open, pickleshare_with_a_backslash_in_a_key)]
