@@ -7,7 +7,7 @@ from tests.simulation.simulation_case import SimulationCase
 
 BLOBS = f"node {SOURCE}/fixtures/api/blobs.js"
 # From this seed on, each one is a small program.
-ONLY_SMALL = "--jobs 1 --seed 9007050000000000 --vary keys"
+ONLY_SMALL = "--jobs 1 --seed 9007053000000000 --vary keys"
 PUT = {"invoke": "put", "args": ["a", "v1"]}
 GET = {"invoke": "get", "args": ["a"], "client": "C"}
 

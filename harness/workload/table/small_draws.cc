@@ -22,6 +22,8 @@ namespace {
 using Methods = std::vector<const Invocation*>;
 
 constexpr std::uint32_t kTurnsOfWritersMax = 16;
+// The first run of such a turn holds nothing, and so shows which write is the commit.
+constexpr std::uint32_t kGateAfterCommit = 99;
 
 /// The faults that can strike at a hold, each as often as its weight. Those that leave a write's
 /// outcome unknown, or apply it twice, are the hardest to handle.
@@ -77,7 +79,7 @@ class SmallDraws {
     // The first programs give each writer a lost response, and then each a rival.
     const bool takes_turn = with_.menu.offer.library.has_storage_calls &&
                             turn_ < std::min<std::size_t>(2 * writers_.size(), kTurnsOfWritersMax);
-    add_setup(takes_turn ? 2 : 0);
+    takes_turn ? add_setup_of_turn() : add_setup();
     if (can_age()) sometimes_let_days_pass();
     const std::optional<FaultKind> fault = takes_turn         ? fault_of_turn()
                                            : draws_.one_in(4) ? std::nullopt
@@ -88,7 +90,7 @@ class SmallDraws {
     add_call(takes_turn ? method_of_turn() : prefers_writes ? mostly_writes_ : any_, "A");
     hold_last_call(fault, takes_turn);
     const bool needs_rival = !fault || fault == FaultKind::kPause;
-    if (can_overlap() && (needs_rival || draws_.one_in(2))) {
+    if (can_overlap() && (needs_rival || (!takes_turn && draws_.one_in(2)))) {
       add_rival(fault == FaultKind::kPause);
       // A later read must not join one that is under way.
       if (const Invocation read = script()[held].invocation; !changes_store(read))
@@ -122,8 +124,15 @@ class SmallDraws {
     return loses ? std::optional(FaultKind::kDropAnswer) : std::nullopt;
   }
 
-  void add_setup(std::uint32_t additions) {
-    for (; additions > 0; --additions) add_call(adding_, "A");
+  // Most writers need data to do anything, but these two write only to a key without a value.
+  void add_setup_of_turn() {
+    const ApiVerb verb = method_of_turn().front()->verb;
+    if (verb == ApiVerb::kPutIfAbsent || verb == ApiVerb::kGetOrPut) return;
+    for (int i = 0; i < 2; ++i) add_call(adding_, "A");
+    add_setup();
+  }
+
+  void add_setup() {
     for (std::uint32_t left = draws_.one_of<8>({0, 0, 1, 1, 2, 2, 3, 5}); left > 0; --left) {
       const std::string client = any_client();
       add_call(draws_.one_in(2) ? adding_ : mostly_writes_, client);
@@ -173,24 +182,25 @@ class SmallDraws {
 
   // The number of a call's gates is not known. Most libraries make a few reads and then a few
   // writes, and a thread takes many locks.
-  void hold_last_call(std::optional<FaultKind> fault, bool needs_write) {
+  void hold_last_call(std::optional<FaultKind> fault, bool takes_turn) {
     using enum FaultKind;
     ScriptEntry& entry = script().back();
     ScriptHold& hold = entry.hold.emplace();
     const bool has_storage_calls = with_.menu.offer.library.has_storage_calls;
     const bool seeks_write = fault && kFaultsOfWrites.contains(*fault);
     hold.counts_writes = has_storage_calls && changes_store(entry.invocation) &&
-                         (needs_write || (seeks_write ? !draws_.one_in(6) : draws_.one_in(2)));
+                         (takes_turn || (seeks_write ? !draws_.one_in(6) : draws_.one_in(2)));
     const std::uint32_t gates = hold.counts_writes  ? draws_.one_of<4>({2, 2, 2, 4})
                                 : has_storage_calls ? draws_.one_of<4>({2, 2, 4, 8})
                                                     : draws_.one_of<4>({4, 8, 16, 48});
-    hold.gate = draws_.below(gates);
+    hold.gate = takes_turn ? kGateAfterCommit : draws_.below(gates);
     hold.is_after = has_storage_calls && fault != kPause && !draws_.one_in(seeks_write ? 4 : 2);
     hold.stops_clock = fault != kPause && draws_.one_in(fault ? 6 : 2);
     if (!fault) return;
     // From 240 on, a lost request or response takes seconds to show.
     entry.faults.push_back({*fault, draws_.below(240)});
-    if (fault != kPause && fault != kRestartClient && fault != kDuplicate && draws_.one_in(3))
+    if (!takes_turn && fault != kPause && fault != kRestartClient && fault != kDuplicate &&
+        draws_.one_in(3))
       hold.repeats = draws_.one_in(3) ? ScriptHold::Repeats::kAll : ScriptHold::Repeats::kRetries;
   }
 
@@ -232,8 +242,11 @@ bool hold_later(std::uint32_t gates, bool has_storage_calls, Plan& plan,
   ScriptHold& hold = held->hold.value();
   const std::uint32_t early_gates = hold.counts_writes ? 2 : has_storage_calls ? 4 : 16;
   ShapeDraws draws(split_mix(plan.seed) + 14);
+  const bool has_sought_commit = hold.gate == kGateAfterCommit;
+  // Where no write is known to be conditional, the last one is most likely the commit.
+  if (has_sought_commit && !commit) commit = gates - 1;
   const bool takes_commit =
-      commit && *commit != hold.gate && (plan.turn < kTurnsOfWritersMax || !draws.one_in(4));
+      commit && *commit != hold.gate && (has_sought_commit || !draws.one_in(4));
   const std::uint32_t gate = takes_commit ? *commit : draws.below(gates);
   if ((gate < early_gates && !takes_commit) || gate == hold.gate) return false;
   hold.gate = gate;
