@@ -316,7 +316,7 @@ class BackendWorker final : public Worker {
   std::unique_ptr<Backend> backend_;
   const std::shared_ptr<KnownCauses> causes_;  // null unless failures are told apart
   const std::shared_ptr<SiteLedger> sites_;
-  NodeSweep node_sweep_{*sites_};
+  NodeSweep node_sweep_{*sites_, options_.runs > 1U};
   bool sweeps_nodes_ = false;                // in the runs of the selected seed
   bool has_learned_ = false;                 // the cause of the last run
   std::uint64_t calls_before_ = 0;           // of the last run, if it has been reduced

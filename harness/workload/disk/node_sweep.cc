@@ -123,7 +123,7 @@ void NodeSweep::take_survey(const SitesOfNodes& sites, std::size_t calls) {
       // While the nodes serve, any call of a site is as good as another.
       const bool is_serving = parts_of_site(name).first == kServingPhase;
       survey_[{*fault, name}] = is_serving ? 1 : count.calls;
-      if (kCuts.contains(*fault) && parts_of_site(name).first == kRecoveryPhase)
+      if (is_counted_ && kCuts.contains(*fault) && parts_of_site(name).first == kRecoveryPhase)
         kills_in_recovery_[{*fault, name}] = count.calls;
       if (is_serving) calls_to_reach_[name] = 1 + calls / count.calls;
     }

@@ -21,8 +21,8 @@ namespace causalcheck {
 /// class chooses only the faults, and the generator of tables draws the calls around them.
 class NodeSweep {
  public:
-  /// `ledger` outlives this object.
-  explicit NodeSweep(SiteLedger& ledger) : ledger_(ledger) {}
+  /// `ledger` outlives this object. A campaign that `is_counted` has too few runs for all sites.
+  NodeSweep(SiteLedger& ledger, bool is_counted) : ledger_(ledger), is_counted_(is_counted) {}
 
   /// Begins the runs of the seed of `plan`, which has no script yet.
   void begin(const Plan& plan, const LongFaultOptions& options, const ApiMenu& menu);
@@ -49,13 +49,14 @@ class NodeSweep {
   void take_survey(const SitesOfNodes& sites, std::size_t calls);
 
   SiteLedger& ledger_;
+  const bool is_counted_;
   Plan blank_{};  // of the seed, without faults or a script
   LongFaultOptions options_{};
   std::vector<std::string> phases_{};  // other than kServingPhase
   bool is_resumed_ = false;
   std::uint32_t runs_ = 0;
   SiteLedger::Survey survey_{};
-  SiteLedger::Survey kills_in_recovery_{};  // a part of it, which comes first
+  SiteLedger::Survey kills_in_recovery_{};  // the part of it that a count gets first
   /// For each site of kServingPhase, the calls of clients that it takes to reach it once.
   std::map<std::string, std::size_t> calls_to_reach_{};
 };
