@@ -63,6 +63,10 @@ class FakeCampaign {
   }
 
   void expect_shares_within_a_factor_of_two() {
+    if (spent.contains(KindOfRun::kNoFaults)) {
+      EXPECT_EQ(kinds.front(), KindOfRun::kNoFaults);
+      spent[KindOfRun::kNoFaults] -= seconds(1);  // their head start
+    }
     Time all{};
     for (const auto& [kind, time] : spent) all += time;
     for (const KindDeck::Card& card : deck.cards()) {
