@@ -63,7 +63,7 @@ class FakeCampaign {
   }
 
   void expect_shares_within_a_factor_of_two() {
-    if (spent.contains(KindOfRun::kNoFaults)) {
+    if (!options.runs && spent.contains(KindOfRun::kNoFaults)) {
       EXPECT_EQ(kinds.front(), KindOfRun::kNoFaults);
       spent[KindOfRun::kNoFaults] -= seconds(1);  // their head start
     }
