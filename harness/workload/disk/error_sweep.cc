@@ -194,8 +194,8 @@ CallScript ErrorSweep::with_error(const Occurrence& at, const SiteLedger::Turn& 
   CallScript& script = run.entries;
   const bool is_first_error = turn.is_plain && turn.tries <= 1;
   const bool is_of_sync = at.aim.calls == FileCallClass::kSyncs;
-  // Later writes can cause a loss. They can also hide one, above all that of a failed sync.
-  const bool writes_on = is_first_error ? is_of_sync == (turn.tries == 1) : draws.one_in(2);
+  // Later writes can cause a loss. They can also hide one, so the last call gets none.
+  const bool writes_on = is_first_error ? turn.tries == 1 : draws.one_in(2);
   end_after(at.entry, writes_on && !is_first_error ? draws.below(kCallsAfterAnErrorMax) : 0,
             script);
   std::vector<std::uint32_t>& of_error = script[at.entry].draws;

@@ -310,6 +310,9 @@ void add_witnesses(const ApiMenu& menu, ImageScript& script) {
     script.calls.insert(script.calls.begin(), call_of_witness(ApiVerb::kPut, i, {value}, menu));
     script.reads.insert(script.reads.begin() + 1, call_of_witness(ApiVerb::kGet, i, {}, menu));
   }
+  // A drawn delete often finds no value, and its loss would then show nothing.
+  if (menu_has(menu, deleting_verb(menu)))
+    script.calls.push_back(call_of_witness(deleting_verb(menu), 0, {}, menu));
 }
 
 bool add_aging(const ApiMenu& menu, ShapeDraws& draws, ImageScript& script) {
